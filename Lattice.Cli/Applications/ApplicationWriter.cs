@@ -104,7 +104,11 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
         }
 
         return _suspensions
-            .GetOrAdd(IndexedRecords.Of(key), static (written, lattice) => new IndexSuspension(lattice, written), client)
+            .GetOrAdd(
+                IndexedRecords.Of(key),
+                static (written, lattice) => new IndexSuspension(lattice, written, TimeProvider.System),
+                client
+            )
             .RenewIfDueAsync();
     }
 }

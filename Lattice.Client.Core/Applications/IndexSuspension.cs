@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Lattice.Grains.Requests;
 
@@ -30,7 +29,7 @@ internal sealed record IndexedRecords(string Service, string? Kind, string? Inde
 /// Keeps indexes incomplete while their states or entries are written. Afterwards they have no progress, so the silos check all
 /// states. The suspension expires, which has the same effect if the command is killed.
 /// </summary>
-internal sealed class IndexSuspension(ILatticeClient client, IndexedRecords written)
+internal sealed class IndexSuspension(ILatticeClient client, IndexedRecords written, TimeProvider time)
 {
     private static readonly TimeSpan Duration = TimeSpan.FromMinutes(1);
     private static readonly byte[] Suspended = IndexProgress
@@ -49,9 +48,9 @@ internal sealed class IndexSuspension(ILatticeClient client, IndexedRecords writ
     {
         lock (_gate)
         {
-            if (_renewal is null || (_renewal.IsCompleted && Stopwatch.GetElapsedTime(_renewed) > Duration / 6))
+            if (_renewal is null || (_renewal.IsCompleted && time.GetElapsedTime(_renewed) > Duration / 6))
             {
-                _renewed = Stopwatch.GetTimestamp();
+                _renewed = time.GetTimestamp();
                 _renewal = ForEachAsync(index => client.PutAsync(index.Progress, Suspended, Duration));
             }
 

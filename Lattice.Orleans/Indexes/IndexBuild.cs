@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
@@ -7,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Lattice.Orleans.Indexes;
 
 /// <summary>Completes an index while grains write. One silo builds it, and another one continues after that silo's end.</summary>
-internal sealed partial class IndexBuild(IndexMonitor monitor, ILogger logger) : Upkeep($"the index {monitor.Index}", logger)
+internal sealed partial class IndexBuild(IndexMonitor monitor, TimeProvider time, ILogger logger)
+    : Upkeep($"the index {monitor.Index}", time, logger)
 {
     private const int MaxContested = 10_000;
 
@@ -18,19 +18,19 @@ internal sealed partial class IndexBuild(IndexMonitor monitor, ILogger logger) :
     private readonly StateIndex _index = monitor.Index;
     private readonly IndexRepair _repair = new(monitor.Index);
     private string? _loggedObstacle;
-    private long _inspectedAt;
+    private long? _inspectedAt;
 
     /// <summary>Startup tasks run at this stage too, and their writes may wait for a unique index.</summary>
     protected override int StartStage => ServiceLifecycleStage.Active;
 
     protected override async Task<TimeSpan> StepAsync(CancellationToken cancellation)
     {
-        if (monitor.WasComplete && Stopwatch.GetElapsedTime(_inspectedAt) < PauseIfComplete)
+        if (monitor.WasComplete && _inspectedAt is { } at && Time.GetElapsedTime(at) < PauseIfComplete)
         {
             return Pause;
         }
 
-        _inspectedAt = Stopwatch.GetTimestamp();
+        _inspectedAt = Time.GetTimestamp();
         IndexView view = await monitor.InspectAsync(cancellation).ConfigureAwait(false);
         Report(view.Progress.Obstacle);
         if (view is { Builds: true, Progress.IsComplete: false })

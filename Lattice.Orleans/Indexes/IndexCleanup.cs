@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Layouts;
@@ -9,7 +8,7 @@ namespace Lattice.Orleans.Indexes;
 
 /// <summary>Deletes the indexes of this silo's states that no running silo has any more.</summary>
 internal sealed partial class IndexCleanup(StorageLayout layout, StateRecords states, IndexSilos silos, ILogger logger)
-    : Upkeep("removed indexes", logger)
+    : Upkeep("removed indexes", layout.Time, logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan MembershipPolling = TimeSpan.FromSeconds(1);
@@ -20,13 +19,10 @@ internal sealed partial class IndexCleanup(StorageLayout layout, StateRecords st
     protected override async Task<TimeSpan> StepAsync(CancellationToken cancellation)
     {
         MembershipVersion membership = silos.Version;
-        if (
-            states.Kinds.Any()
-            && (_examined is not { } last || last.Membership != membership || Stopwatch.GetElapsedTime(last.At) > Interval)
-        )
+        if (states.Kinds.Any() && (_examined is not { } last || last.Membership != membership || Time.GetElapsedTime(last.At) > Interval))
         {
             await ExamineAllAsync(cancellation).ConfigureAwait(false);
-            _examined = (membership, Stopwatch.GetTimestamp());
+            _examined = (membership, Time.GetTimestamp());
         }
 
         return MembershipPolling;

@@ -37,7 +37,7 @@ internal sealed class IndexMonitor
     public IndexMonitor(StateIndex index, StorageLayout layout, IndexSilos silos, Func<CancellationToken, Task<bool>> isMoving)
     {
         (Index, _layout, Silos, _isMoving) = (index, layout, silos, isMoving);
-        (_sample, Claims) = (new IndexSample(index), new UniqueClaims(this));
+        (_sample, Claims) = (new IndexSample(index), new UniqueClaims(this, layout.Time));
     }
 
     public StateIndex Index { get; }

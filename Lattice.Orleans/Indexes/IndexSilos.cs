@@ -21,7 +21,8 @@ internal sealed class IndexSilos(
     IndexMarks stored,
     ILocalSiloDetails self,
     IClusterMembershipService membership,
-    IClusterManifestProvider manifests
+    IClusterManifestProvider manifests,
+    TimeProvider time
 )
 {
     private static readonly TimeSpan ManifestTimeout = TimeSpan.FromSeconds(10);
@@ -158,7 +159,7 @@ internal sealed class IndexSilos(
                 return false;
             }
 
-            await Task.Delay(ManifestPolling, cancellation).ConfigureAwait(false);
+            await Task.Delay(ManifestPolling, time, cancellation).ConfigureAwait(false);
         }
 
         return !kinds.Any(kind => AnnouncedKinds.MayWriteUnannounced(manifest, StateSet.Parse(kind)));

@@ -35,18 +35,26 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
         [
             .. definitions.Select(definition => new StateIndex(definition, storage, states, services.GetRequiredService<StateKind[]>)),
         ];
+        Time = ProviderClock.Of(services);
         ILogger logger = services.GetRequiredService<ILogger<IndexBuild>>();
         Uncovered = new UncoveredStates(indexes, services.GetRequiredService<SiloWarnings>());
         Uncovered.CheckDeclared(storage, services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes);
         IndexMarks marks = ActivatorUtilities.CreateInstance<IndexMarks>(services);
-        IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, marks);
-        Layout = new StorageLayout(storage, states, indexes, marks, new Announcer($"storage-{storage}", services), logger);
+        IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, marks, Time);
+        Layout = new StorageLayout(storage, states, indexes, marks, new Announcer($"storage-{storage}", services), Time, logger);
         _monitors = [.. indexes.Select(index => new IndexMonitor(index, Layout, silos, isMoving))];
         _claims = _monitors.ToDictionary(monitor => monitor.Index, monitor => monitor.Claims);
         _announcesBeforeJoining = indexes.Length > 0 && services.GetService<NodeInProcess>() is null;
         _byState = indexes.GroupBy(index => index.Definition.State).ToDictionary(same => same.Key, same => same.ToArray());
-        _work = [Layout, new IndexCleanup(Layout, states, silos, logger), .. _monitors.Select(monitor => new IndexBuild(monitor, logger))];
+        _work =
+        [
+            Layout,
+            new IndexCleanup(Layout, states, silos, logger),
+            .. _monitors.Select(monitor => new IndexBuild(monitor, Time, logger)),
+        ];
     }
+
+    public TimeProvider Time { get; }
 
     public StorageLayout Layout { get; }
 

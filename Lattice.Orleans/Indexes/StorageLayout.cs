@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Layouts;
@@ -17,20 +16,23 @@ internal sealed class StorageLayout(
     StateIndex[] declared,
     IndexMarks marks,
     Announcer announcer,
+    TimeProvider time,
     ILogger logger
-) : Upkeep($"the grain storage '{storage}'", logger)
+) : Upkeep($"the grain storage '{storage}'", time, logger)
 {
+    private const long Never = long.MinValue;
+
     // The rest of an announcement's life is left for the writes that are under way.
     private static readonly TimeSpan Lease = SiloAnnouncement.TimeToLive * 2 / 3;
 
     private readonly Lock _gate = new();
     private Task _refresh = Task.CompletedTask;
-    private long _announcedAt;
+    private long _announcedAt = Never;
 
     /// <summary>Whether <see cref="RequireAnnouncedAsync"/> has nothing to do.</summary>
     public bool AllowsWrites => IsAnnounced || !HasWork;
 
-    private bool IsAnnounced => Volatile.Read(ref _announcedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < Lease;
+    private bool IsAnnounced => Volatile.Read(ref _announcedAt) is not Never and var at && Time.GetElapsedTime(at) < Lease;
 
     private bool HasWork => declared.Length > 0 || states.Kinds.Any();
 
@@ -40,7 +42,7 @@ internal sealed class StorageLayout(
 
     /// <summary>Call it before entries are computed. Their keys come from the layout.</summary>
     public ValueTask RequireFollowedAsync(CancellationToken cancellation) =>
-        Volatile.Read(ref _announcedAt) != 0 ? ValueTask.CompletedTask : RequireAnnouncedAsync(cancellation);
+        Volatile.Read(ref _announcedAt) != Never ? ValueTask.CompletedTask : RequireAnnouncedAsync(cancellation);
 
     /// <summary>Concurrent callers share one refresh.</summary>
     public Task RefreshAsync(CancellationToken cancellation)
@@ -87,9 +89,9 @@ internal sealed class StorageLayout(
     private async Task RefreshNowAsync()
     {
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
-        long began = Stopwatch.GetTimestamp();
+        long began = Time.GetTimestamp();
         string?[] followed = [.. declared.Select(index => index.Layout?.Id)];
-        bool isFirst = Volatile.Read(ref _announcedAt) == 0;
+        bool isFirst = Volatile.Read(ref _announcedAt) == Never;
         List<IndexLayout> found = isFirst
             ? await StoredIndexes.FindAsync(lattice, states, storage, CancellationToken.None).ConfigureAwait(false)
             : [];
@@ -153,7 +155,7 @@ internal sealed class StorageLayout(
 
         if (hasStoppedClaims)
         {
-            await Task.Delay(UniqueClaims.Lease).ConfigureAwait(false);
+            await Task.Delay(UniqueClaims.Lease, Time).ConfigureAwait(false);
         }
     }
 }

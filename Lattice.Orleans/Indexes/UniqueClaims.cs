@@ -1,10 +1,9 @@
-using System.Diagnostics;
 using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Indexes;
 
 /// <summary>Holds back the writes that take a value of a unique index, while a state without an entry may have that value.</summary>
-internal sealed class UniqueClaims(IndexMonitor monitor)
+internal sealed class UniqueClaims(IndexMonitor monitor, TimeProvider time)
 {
     /// <summary>How long writes rely on one look at the index. A silo that makes it incomplete waits as long before it writes.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromMilliseconds(500);
@@ -19,10 +18,10 @@ internal sealed class UniqueClaims(IndexMonitor monitor)
     /// <exception cref="IndexIncompleteException">The index still cannot decide.</exception>
     public async ValueTask RequireDecidedAsync(byte[] entry, CancellationToken cancellation)
     {
-        long began = Stopwatch.GetTimestamp();
+        long began = time.GetTimestamp();
         while (await LookAsync().WaitAsync(cancellation).ConfigureAwait(false) is var progress && !progress.Decides(entry))
         {
-            if (Stopwatch.GetElapsedTime(began) > MaxWait)
+            if (time.GetElapsedTime(began) > MaxWait)
             {
                 throw new IndexIncompleteException(
                     $"The unique index {monitor.Index} is not complete, so it cannot tell whether another grain has the value. "
@@ -30,7 +29,7 @@ internal sealed class UniqueClaims(IndexMonitor monitor)
                 );
             }
 
-            await Task.Delay(Polling, cancellation).ConfigureAwait(false);
+            await Task.Delay(Polling, time, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -41,12 +40,12 @@ internal sealed class UniqueClaims(IndexMonitor monitor)
             MembershipVersion membership = monitor.Silos.Version;
             if (_look is not { } look || look.Progress.IsFaulted || look.Membership != membership || IsOver(look.Began))
             {
-                _look = look = (Task.Run(() => monitor.ReadAsync(CancellationToken.None)), Stopwatch.GetTimestamp(), membership);
+                _look = look = (Task.Run(() => monitor.ReadAsync(CancellationToken.None)), time.GetTimestamp(), membership);
             }
 
             return look.Progress;
         }
 
-        static bool IsOver(long began) => Stopwatch.GetElapsedTime(began) > Lease;
+        bool IsOver(long began) => time.GetElapsedTime(began) > Lease;
     }
 }

@@ -8,8 +8,11 @@ namespace Lattice.Orleans.Layouts;
 /// only from then on.
 /// </summary>
 /// <param name="subject">Names the work in the log.</param>
+/// <param name="time">Measures the pauses.</param>
 /// <param name="logger">Gets the first of each series of failures.</param>
-internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+internal abstract partial class Upkeep(string subject, TimeProvider time, ILogger logger)
+    : ILifecycleParticipant<ISiloLifecycle>,
+        IDisposable
 {
     /// <summary>Orleans has started its stream providers at this stage, and stops them after it.</summary>
     protected const int Stage = ServiceLifecycleStage.Active + 1;
@@ -22,6 +25,8 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
     private readonly CancellationTokenSource _stop = new();
     private Task? _running;
     private bool _hasFailed;
+
+    public TimeProvider Time => time;
 
     protected virtual int StartStage => Stage;
 
@@ -43,7 +48,7 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
 
     private Task Start(CancellationToken cancellation)
     {
-        _running = Task.Run(() => Repeat.WithPausesAsync(TryStepAsync, TimeProvider.System, _stop.Token), CancellationToken.None);
+        _running = Task.Run(() => Repeat.WithPausesAsync(TryStepAsync, time, _stop.Token), CancellationToken.None);
         return Task.CompletedTask;
     }
 
@@ -78,7 +83,7 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
         if (_running is not null)
         {
             await WithdrawAsync(cancellation)
-                .WaitAsync(WithdrawalTimeout, cancellation)
+                .WaitAsync(WithdrawalTimeout, time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

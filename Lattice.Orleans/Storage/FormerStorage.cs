@@ -167,7 +167,7 @@ internal sealed class FormerStorage(
                     )
                 ),
             ];
-            await StateCommit.ExecuteAsync(lattice, copy, entries, items: [], cancellation).ConfigureAwait(false);
+            await StateCommit.ExecuteAsync(lattice, copy, entries, items: [], indexes.Time, cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (own.Length > 0 && (e is UniqueIndexException || IndexRepair.IsCausedByState(e)))
         {

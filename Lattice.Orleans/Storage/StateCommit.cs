@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
@@ -18,6 +17,7 @@ internal static class StateCommit
         Command state,
         IReadOnlyList<EntryChange> entries,
         IReadOnlyList<OutboxItem> items,
+        TimeProvider time,
         CancellationToken cancellation
     )
     {
@@ -25,7 +25,7 @@ internal static class StateCommit
         [
             .. items.OfType<OutboxEvent>().Where(e => e.Relay is null).GroupBy(e => e.Writer, e => e.Value),
         ];
-        long began = Stopwatch.GetTimestamp();
+        long began = time.GetTimestamp();
         while (true)
         {
             List<Condition> conditions = [.. state.Conditions, .. entries.SelectMany(entry => entry.Conditions)];
@@ -55,7 +55,7 @@ internal static class StateCommit
                 return result;
             }
 
-            if (Stopwatch.GetElapsedTime(began) > MaxConflictTime)
+            if (time.GetElapsedTime(began) > MaxConflictTime)
             {
                 throw new LatticeOverloadedException(
                     "Other writes keep changing the index entries or stream queues of this one. Nothing was written. Try again."

@@ -26,7 +26,7 @@ internal sealed partial class StateUpkeep : Upkeep
     private readonly Lazy<FormerStorage[]> _moves;
 
     public StateUpkeep(IServiceProvider services, ILogger<StateUpkeep> logger)
-        : base("its states", logger)
+        : base("its states", ProviderClock.Of(services), logger)
     {
         (_clients, _logger) = (services.GetRequiredService<ProviderClients>(), logger);
         _moves = new(() =>

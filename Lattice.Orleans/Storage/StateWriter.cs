@@ -159,7 +159,7 @@ internal sealed partial class StateWriter(
         Command command = write.ToCommand(states.Parts);
         return write is { EntryChanges: [], UnstoredItems: [] }
             ? lattice.ExecuteAsync(command, cancellation)
-            : StateCommit.ExecuteAsync(lattice, command, write.EntryChanges, write.UnstoredItems, cancellation);
+            : StateCommit.ExecuteAsync(lattice, command, write.EntryChanges, write.UnstoredItems, indexes.Time, cancellation);
     }
 
     private void NoteUnconfirmed(StateWrite write, Exception failure)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -33,7 +34,7 @@ internal sealed class StreamUpkeep : Upkeep
     private bool _hasStoppedAgents;
 
     public StreamUpkeep(string provider, IServiceProvider services, ILogger<StreamUpkeep> logger)
-        : base($"the stream provider '{provider}'", logger)
+        : base($"the stream provider '{provider}'", ProviderClock.Of(services), logger)
     {
         _streams = (LatticeStreamAdapter)services.GetRequiredKeyedService<IQueueAdapterFactory>(provider);
         (_services, _part) = (services, AnnouncedSilo.PartOfStreams(provider));
