@@ -1,6 +1,8 @@
+using Lattice.Orleans.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Orleans.Serialization;
 
 namespace Lattice.Orleans.Connections;
 
@@ -27,6 +29,14 @@ internal static class ProviderServices
 
         services.TryAddSingleton<ProviderClients>();
         services.TryAddSingleton<SiloWarnings>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderGrantCheck>());
+        if (typeof(TOptions) == typeof(LatticeTransactionalStateStorageOptions))
+        {
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, FailedPrepares>());
+        }
+
+        // The caller of a grain whose state is unreadable would otherwise learn only that Orleans cannot send the exception.
+        services.Configure<ExceptionSerializationOptions>(options => options.SupportedNamespacePrefixes.Add("Newtonsoft.Json"));
         services.AddTransient<IConfigurationValidator>(provided => new ProviderOptionsValidator(
             provided.GetRequiredService<ProviderClients>(),
             provided.GetProviderOptions<TOptions>(name),

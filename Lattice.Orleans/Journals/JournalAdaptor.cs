@@ -9,7 +9,8 @@ namespace Lattice.Orleans.Journals;
 
 /// <summary>
 /// Connects a <c>JournaledGrain</c> to its records. Like Orleans' providers, it repeats a failed read or write until it succeeds, and tells
-/// the grain through <c>OnConnectionIssue</c>. It runs in the grain's context.
+/// the grain through <c>OnConnectionIssue</c>. Only a permanent failure goes to the <see cref="JournalCallers"/>. It runs in the grain's
+/// context.
 /// </summary>
 internal sealed class JournalAdaptor<TView, TEvent>(
     ILogViewAdaptorHost<TView, TEvent> host,
@@ -29,6 +30,10 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     private const int MaxAppendBytes = 3_000_000;
     private const int MaxEventBytes = 4_100_000;
 
+    // No version of a journal, and not Orleans' mark of an unconditional event.
+    private const int ImpossiblePosition = int.MinValue;
+
+    private readonly JournalCallers _callers = new((IGrainBase)host);
     private TView _view = null!;
     private JournalHead _head;
     private bool _hasLoaded;
@@ -41,9 +46,16 @@ internal sealed class JournalAdaptor<TView, TEvent>(
 
     void ILogViewUpdate<TEvent>.SubmitRange(IEnumerable<TEvent> entries) => SubmitRange([.. entries.Select(Storable)]);
 
-    Task<bool> ILogViewUpdate<TEvent>.TryAppend(TEvent entry) => TryAppend(Storable(entry));
+    Task<bool> ILogViewUpdate<TEvent>.TryAppend(TEvent entry) => _callers.WaitAsync(TryAppend(Storable(entry)));
 
-    Task<bool> ILogViewUpdate<TEvent>.TryAppendRange(IEnumerable<TEvent> entries) => TryAppendRange([.. entries.Select(Storable)]);
+    Task<bool> ILogViewUpdate<TEvent>.TryAppendRange(IEnumerable<TEvent> entries) =>
+        _callers.WaitAsync(TryAppendRange([.. entries.Select(Storable)]));
+
+    Task ILogViewUpdate<TEvent>.ConfirmSubmittedEntries() => _callers.WaitAsync(ConfirmSubmittedEntries());
+
+    Task ILogViewUpdate<TEvent>.Synchronize() => _callers.WaitAsync(Synchronize());
+
+    public override Task ClearLogAsync(CancellationToken cancellationToken) => _callers.WaitAsync(base.ClearLogAsync(cancellationToken));
 
     public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length)
     {
@@ -71,12 +83,49 @@ internal sealed class JournalAdaptor<TView, TEvent>(
 
     protected override SubmissionEntry<TEvent> MakeSubmissionEntry(TEvent entry) => new() { Entry = entry };
 
-    protected override async Task ClearPrimaryLogAsync(CancellationToken cancellationToken) =>
+    protected override async Task ClearPrimaryLogAsync(CancellationToken cancellationToken)
+    {
+        _callers.ThrowIfFailed();
         _head = await journal.ClearAsync(cancellationToken).ConfigureAwait(true);
+    }
 
-    protected override Task ReadAsync() => RepeatAsync(LoadAsync);
+    protected override async Task ReadAsync()
+    {
+        try
+        {
+            await RepeatAsync(LoadAsync).ConfigureAwait(true);
+        }
+        catch when (_callers.HasFailed)
+        {
+            DropQueuedEvents();
+        }
+    }
 
     protected override async Task<int> WriteAsync()
+    {
+        try
+        {
+            return await AppendQueuedEventsAsync().ConfigureAwait(true);
+        }
+        catch when (_callers.HasFailed)
+        {
+            DropQueuedEvents();
+            return 0;
+        }
+    }
+
+    /// <summary>Orleans repeats a write until its queue is empty. It takes out only events that are stored, or whose condition fails.</summary>
+    private void DropQueuedEvents()
+    {
+        foreach (SubmissionEntry<TEvent> queued in GetCurrentBatchOfUpdates())
+        {
+            queued.ConditionalPosition = ImpossiblePosition;
+        }
+
+        RemoveStaleConditionalUpdates();
+    }
+
+    private async Task<int> AppendQueuedEventsAsync()
     {
         // First, because Orleans expects no other call of the grain between a new version and the return.
         _snapshotVersion = await SaveSnapshotIfDueAsync(_head, _view, _snapshotVersion).ConfigureAwait(true);
@@ -94,7 +143,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
             }
 
             // Orleans confirms all events of a write or none, so those that have needed several appends continue.
-            await ReadAsync().ConfigureAwait(true);
+            await RepeatAsync(LoadAsync).ConfigureAwait(true);
             if (done == 0)
             {
                 return 0;
@@ -116,9 +165,10 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         return head.Version;
     }
 
-    /// <summary>Orleans cannot take back an event that it has queued, and would repeat its write forever.</summary>
+    /// <summary>Rejects an event before it is queued. Its write would fail together with the other events, and end the activation.</summary>
     private TEvent Storable(TEvent next)
     {
+        _callers.ThrowIfFailed();
         BinaryData bytes = serializer.Serialize<List<TEvent>>([next]);
         serializer.RequireSame(next, serializer.Deserialize<List<TEvent>>(bytes)[0], Services.GrainId);
         int length =
@@ -219,6 +269,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
 
     private async Task<T> RepeatAsync<T>(Func<Task<T>> attempt)
     {
+        _callers.ThrowIfFailed();
         while (true)
         {
             try
@@ -231,6 +282,10 @@ internal sealed class JournalAdaptor<TView, TEvent>(
             {
                 Services.Log(LogLevel.Warning, "The journal of the grain cannot be read or written now: {0}", e.Message);
                 LastPrimaryIssue.Record(new JournalFailure { Exception = e }, Host, Services);
+                if (_callers.TryFail(e))
+                {
+                    throw;
+                }
             }
 
             await LastPrimaryIssue.DelayBeforeRetry().ConfigureAwait(true);

@@ -19,8 +19,11 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
     private SiloTable _known = SiloTable.Empty;
 
     /// <summary>Connects, and reads the table. Its record is created with the first silo.</summary>
-    public virtual Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
-        ReadAllAsync(cancellationToken);
+    public virtual async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default)
+    {
+        await ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        await RequireWriteGrantAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     public virtual async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default)
     {
@@ -108,6 +111,14 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
     Task IMembershipTable.UpdateIAmAlive(MembershipEntry entry) => UpdateIAmAliveAsync(entry);
 
     private byte[] KeyOf(string clusterId) => RecordKey.Prefix(cluster.Value.ServiceId, Folders.Members, clusterId)[..^1];
+
+    /// <summary>Deletes a key that never exists. Orleans would repeat a refused join for five minutes, and then report a timeout.</summary>
+    private async Task RequireWriteGrantAsync(CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
+        byte[] unused = [.. KeyOf(cluster.Value.ClusterId), (byte)'/'];
+        await lattice.DeleteAsync(unused, cancellation).ConfigureAwait(false);
+    }
 
     private async Task<(SiloTable Table, Expected Stored)> ReadAsync(CancellationToken cancellation)
     {

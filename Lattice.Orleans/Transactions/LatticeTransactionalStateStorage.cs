@@ -134,7 +134,11 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
             if (result.Status != CommandStatus.Done)
             {
                 string? stored = result.Records[0] is { } present ? ETagOf(HeaderOf(present.Value)) : null;
-                throw new InconsistentStateException("Another activation has changed the transactional state.", stored, expectedETag);
+                throw new InconsistentStateException(
+                    $"The transactional state of the grain {grain} was changed by another activation or a restore. Repeat the transaction.",
+                    stored,
+                    expectedETag
+                );
             }
 
             _revision = result.Revision;

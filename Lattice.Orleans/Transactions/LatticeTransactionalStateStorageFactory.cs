@@ -21,8 +21,9 @@ internal sealed class LatticeTransactionalStateStorageFactory(
 
     /// <inheritdoc/>
     public ITransactionalStateStorage<TState> Create<TState>(string stateName, IGrainContext context)
-        where TState : class, new() =>
-        new LatticeTransactionalStateStorage<TState>(
+        where TState : class, new()
+    {
+        var storage = new LatticeTransactionalStateStorage<TState>(
             GrainKeys.PrefixOfSlot(_prefix, context.GrainId, stateName),
             context.GrainId,
             options,
@@ -30,4 +31,6 @@ internal sealed class LatticeTransactionalStateStorageFactory(
             clients,
             new FormerTransactionalState<TState>(silo, name, stateName, context)
         );
+        return new ReportingStorage<TState>(storage, stateName, context);
+    }
 }

@@ -122,9 +122,9 @@ public sealed class TransactionalStateTests : IDisposable
     public async Task A_store_with_another_ETag_is_rejected_and_changes_nothing()
     {
         await _storage.Load();
-        await Assert.ThrowsAsync<InconsistentStateException>(() => StoreAsync("7", [State(1, "tea")], commitUpTo: 1));
+        await AssertConflictAsync(() => StoreAsync("7", [State(1, "tea")], commitUpTo: 1));
         await StoreAsync(null, [State(1, "milk")], commitUpTo: 1);
-        await Assert.ThrowsAsync<InconsistentStateException>(() => StoreAsync(null, [State(2, "tea")], commitUpTo: 2));
+        await AssertConflictAsync(() => StoreAsync(null, [State(2, "tea")], commitUpTo: 2));
 
         Assert.Equal("milk", (await _storage.Load()).CommittedState.Item);
     }
@@ -136,7 +136,7 @@ public sealed class TransactionalStateTests : IDisposable
         TransactionalStorageLoadResponse<Cart> loaded = await Open().Load();
 
         // It may have waited in a node. The new activation has already said that the transaction is not committed.
-        await Assert.ThrowsAsync<InconsistentStateException>(() => StoreAsync(etag, [], commitUpTo: 1));
+        await AssertConflictAsync(() => StoreAsync(etag, [], commitUpTo: 1));
 
         Assert.Equal(0, loaded.CommittedSequenceId);
         Assert.Equal(0, (await _storage.Load()).CommittedSequenceId);
@@ -207,6 +207,9 @@ public sealed class TransactionalStateTests : IDisposable
         Assert.Equal($"2 {large}", loaded.CommittedState.Item);
         Assert.Equal(Enumerable.Range(3, 6).Select(i => $"{i} {large}"), loaded.PendingStates.Select(state => state.State.Item));
     }
+
+    private static async Task AssertConflictAsync(Func<Task> store) =>
+        Assert.IsType<InconsistentStateException>((await Assert.ThrowsAsync<InvalidOperationException>(store)).InnerException);
 
     private static (long Number, DateTime Time, string Id, string Manager, string Item) Describe(PendingTransactionState<Cart> state) =>
         (state.SequenceId, state.TimeStamp, state.TransactionId, state.TransactionManager.Name, state.State.Item);
