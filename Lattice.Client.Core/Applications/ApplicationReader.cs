@@ -27,7 +27,7 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
             from provider in streams
             where provider.HasEvents && IsRemoved(provider.Report.Provider, silos)
             select $"The stream provider '{provider.Report.Provider}' has events that are not delivered, "
-                + "and no running silo has that provider. Add the provider again before the events in its queues expire (Retention)";
+                + "and no running silo has that provider. Add the provider again to deliver them";
         return new ApplicationReport(
             service,
             [.. silos.Select(silo => new SiloReport(silo.Cluster, silo.Address, silo.Announcement.Application)).Distinct()],

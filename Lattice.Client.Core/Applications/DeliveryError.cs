@@ -12,15 +12,10 @@ internal sealed record DeliveryError(DateTimeOffset At, string? Stream, string? 
 {
     private const int MaxErrorLength = 500;
 
-    public static DeliveryError Of(Exception failure, string? stream, string? subscriber)
+    public static DeliveryError Of(Exception failure, DateTimeOffset at, string? stream, string? subscriber)
     {
         string text = $"{failure.GetType()}: {failure.Message}";
-        return new DeliveryError(
-            DateTimeOffset.UtcNow,
-            stream,
-            subscriber,
-            text.Length > MaxErrorLength ? $"{text[..MaxErrorLength]}…" : text
-        );
+        return new DeliveryError(at, stream, subscriber, text.Length > MaxErrorLength ? $"{text[..MaxErrorLength]}…" : text);
     }
 
     public static DeliveryError? Decode(LatticeRecord? record) =>

@@ -11,8 +11,11 @@ public sealed class LatticeStreamOptions : LatticeProviderOptions
     /// </summary>
     public int QueueCount { get; set; } = HashRingStreamQueueMapperOptions.DEFAULT_NUM_QUEUES;
 
-    /// <summary>Time until an event that was not delivered is deleted. Dead letters do not expire.</summary>
-    public TimeSpan Retention { get; set; } = TimeSpan.FromDays(7);
+    /// <summary>
+    /// Time until an undelivered event of this process is deleted. With the default, <see cref="Timeout.InfiniteTimeSpan"/>, it stays
+    /// until it is delivered. Dead letters do not expire.
+    /// </summary>
+    public TimeSpan Retention { get; set; } = Timeout.InfiniteTimeSpan;
 
     /// <summary>
     /// Maximum number of events in a queue that are not delivered yet. Publishing more throws a
@@ -41,12 +44,14 @@ public sealed class LatticeStreamOptions : LatticeProviderOptions
     /// </summary>
     public bool RelaysOutboxEvents { get; set; }
 
+    internal TimeSpan? TimeToLive => Retention == Timeout.InfiniteTimeSpan ? null : Retention;
+
     /// <inheritdoc/>
     internal override void Validate()
     {
         base.Validate();
         ArgumentOutOfRangeException.ThrowIfLessThan(QueueCount, 1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(Retention, TimeSpan.FromMilliseconds(1));
+        ArgumentOutOfRangeException.ThrowIfLessThan(TimeToLive ?? TimeSpan.MaxValue, TimeSpan.FromMilliseconds(1), nameof(Retention));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxQueueLength, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxDeadLetters, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(CacheSize, 1);

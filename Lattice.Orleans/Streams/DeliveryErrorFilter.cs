@@ -1,10 +1,11 @@
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Orleans.Streams;
 
 namespace Lattice.Orleans.Streams;
 
 /// <summary>Notes why a subscriber has rejected events. Orleans only logs that, and tells its stream providers nothing.</summary>
-internal sealed class DeliveryErrorFilter : IOutgoingGrainCallFilter
+internal sealed class DeliveryErrorFilter(IServiceProvider services) : IOutgoingGrainCallFilter
 {
     private const int BatchArgument = 2;
 
@@ -14,7 +15,7 @@ internal sealed class DeliveryErrorFilter : IOutgoingGrainCallFilter
             ? DeliverAsync(context)
             : context.Invoke();
 
-    private static async Task DeliverAsync(IOutgoingGrainCallContext context)
+    private async Task DeliverAsync(IOutgoingGrainCallContext context)
     {
         object? batch = context.Request.GetArgument(BatchArgument);
         string subscriber = context.TargetId.ToString();
@@ -27,7 +28,7 @@ internal sealed class DeliveryErrorFilter : IOutgoingGrainCallFilter
             IEnumerable<object?> parts = batch is IBatchContainerBatch several ? several.BatchContainers : new[] { batch };
             foreach (StreamEvents events in parts.OfType<StreamEvents>())
             {
-                events.Error = DeliveryError.Of(e, events.StreamId.ToString(), subscriber);
+                events.Error = DeliveryError.Of(e, ProviderClock.Of(services).GetUtcNow(), events.StreamId.ToString(), subscriber);
             }
 
             throw;

@@ -9,10 +9,13 @@ namespace Lattice.Orleans.Streams;
 /// Moves the events of a queue that a subscriber has rejected, or that a silo cannot read: to the end of the queue, to the dead letters,
 /// and back.
 /// </summary>
-internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptions options, ILogger logger)
+internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptions options, TimeProvider time, ILogger logger)
 {
     // Keeps a reader from pausing for long.
     private const int MaxExamined = 256;
+
+    // A delivery that succeeds does not delete the count of failed attempts.
+    private static readonly TimeSpan AttemptsTimeToLive = TimeSpan.FromDays(7);
 
     // This process cannot read the waiting events before this key either.
     private byte[] _examined = queue.Unreadable;
@@ -30,7 +33,7 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         if (failed.IsUnreadable || attempts >= options.MaxDeliveryAttempts)
         {
             byte[] letter = queue.DeadLetterOf(failed.Token, failed.IsUnreadable);
-            DeliveryError error = failed.Error ?? new DeliveryError(DateTimeOffset.UtcNow, failed.Stream.ToString(), null, null);
+            DeliveryError error = failed.Error ?? new DeliveryError(time.GetUtcNow(), failed.Stream.ToString(), null, null);
             var bury = new Command(
                 [Condition.HasRevision(key, record.Revision)],
                 [
@@ -53,7 +56,7 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         Operation[] Store(long next) =>
             [
                 Operation.Put(queue.KeyOf(next), record.Value, TimeLeftOf(record)),
-                Operation.Put(queue.AttemptsOf(next), StreamQueue.EncodeNumber(attempts), options.Retention),
+                Operation.Put(queue.AttemptsOf(next), StreamQueue.EncodeNumber(attempts), AttemptsTimeToLive),
                 Operation.Delete(counter),
             ];
     }
@@ -80,8 +83,8 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
     }
 
     /// <summary>At least a second, because this process may have another clock than the cluster.</summary>
-    private static TimeSpan? TimeLeftOf(LatticeRecord record) =>
-        record.ExpiresAt - DateTimeOffset.UtcNow is { } left ? TimeSpan.FromTicks(Math.Max(left.Ticks, TimeSpan.TicksPerSecond)) : null;
+    private TimeSpan? TimeLeftOf(LatticeRecord record) =>
+        record.ExpiresAt - time.GetUtcNow() is { } left ? TimeSpan.FromTicks(Math.Max(left.Ticks, TimeSpan.TicksPerSecond)) : null;
 
     [LoggerMessage(
         Level = LogLevel.Warning,

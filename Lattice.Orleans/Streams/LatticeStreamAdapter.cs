@@ -37,6 +37,7 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             services.GetProviderOptions<LatticeStreamOptions>(name),
             services.GetRequiredService<ProviderClients>(),
             isSilo: services.GetService<ILocalSiloDetails>() is not null,
+            ProviderClock.Of(services),
             _loggers.CreateLogger<QueueLayout>()
         );
         Router = new QueueRouter(Layout);
@@ -110,7 +111,7 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             StreamId = stream,
             Events = [.. events.Cast<object>()],
             RequestContext = requestContext,
-        }.Encode(Serializer);
+        }.Encode(Serializer, Layout.Time.GetUtcNow());
 
     /// <inheritdoc/>
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId)
@@ -122,7 +123,8 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             _caches[queueId],
             this,
             new OutboxSweep(relay, _loggers.CreateLogger<OutboxRelay>(), _stopped.Token),
-            new QueueLimits(relay.Queue, Layout.Options, _loggers.CreateLogger<QueueLimits>(), _stopped.Token),
+            new QueueLimits(relay.Queue, Layout.Options, Layout.Time, _loggers.CreateLogger<QueueLimits>(), _stopped.Token),
+            new FormerExpiry(relay.Queue, Layout.Options, Layout.Time, _loggers.CreateLogger<FormerExpiry>(), _stopped.Token),
             _loggers.CreateLogger<StreamQueueReader>()
         );
     }

@@ -41,6 +41,8 @@ internal sealed partial class OutboxRelay(StreamQueueWriter writer, ILogger logg
 
     public StreamQueue Queue => writer.Queue;
 
+    public TimeProvider Time => writer.Time;
+
     public SavedEvents Saved { get; } = new(writer.Queue.Saved);
 
     /// <summary>Adds events whose records are stored. One that waits already keeps its place.</summary>
@@ -112,7 +114,7 @@ internal sealed partial class OutboxRelay(StreamQueueWriter writer, ILogger logg
     {
         while (PauseBeforeNextMove() is { } pause)
         {
-            await Task.Delay(pause, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, Time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             SavedEvent[] batch = NextBatch();
             try
             {

@@ -20,8 +20,8 @@ internal sealed class OutboxRelayStop(string provider, IServiceProvider services
     {
         if (services.GetKeyedService<IQueueAdapterFactory>(provider) is LatticeStreamAdapter streams)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            limit.CancelAfter(LongestWait);
+            using var timeout = new CancellationTokenSource(LongestWait, streams.Layout.Time);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
             await streams.StopRelaysAsync(limit.Token).ConfigureAwait(false);
         }
     }

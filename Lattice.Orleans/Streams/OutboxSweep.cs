@@ -41,7 +41,7 @@ internal sealed partial class OutboxSweep(OutboxRelay relay, ILogger logger, Can
             }
         }
 
-        await Task.Delay(Pause, stopped).ConfigureAwait(false);
+        await Task.Delay(Pause, relay.Time, stopped).ConfigureAwait(false);
     }
 
     [LoggerMessage(

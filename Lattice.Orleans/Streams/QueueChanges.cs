@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.Logging;
@@ -75,14 +74,14 @@ internal sealed partial class QueueChanges(QueueLayout layout, bool isFixed, ILo
         }
 
         _lastAwaited = awaited;
-        bool isDue = _lastAttempt is not var (at, pause) || Stopwatch.GetElapsedTime(at) > pause;
+        bool isDue = _lastAttempt is not var (at, pause) || layout.Time.GetElapsedTime(at) > pause;
         return isDue && awaited == "" && (!isFixed || Array.TrueForAll(queues, queue => queue.IsEmpty));
     }
 
     private Task ProposeAsync(CancellationToken cancellation)
     {
         TimeSpan pause = _lastAttempt?.Pause * 2 ?? FirstPause;
-        _lastAttempt = (Stopwatch.GetTimestamp(), pause < LongestPause ? pause : LongestPause);
+        _lastAttempt = (layout.Time.GetTimestamp(), pause < LongestPause ? pause : LongestPause);
         LogProposed(layout.Provider, layout.Wanted);
         return layout.UpdateAsync(
             (streams, version) =>

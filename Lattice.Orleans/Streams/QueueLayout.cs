@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
@@ -12,6 +11,7 @@ namespace Lattice.Orleans.Streams;
 /// <param name="options">Its options.</param>
 /// <param name="clients">The clients.</param>
 /// <param name="isSilo">Only a silo stores the first layout, because the silos have to read the queues.</param>
+/// <param name="time">The clock of the provider.</param>
 /// <param name="logger">Logs the plans that differ from the options.</param>
 internal sealed partial class QueueLayout(
     string service,
@@ -19,18 +19,21 @@ internal sealed partial class QueueLayout(
     LatticeStreamOptions options,
     ProviderClients clients,
     bool isSilo,
+    TimeProvider time,
     ILogger logger
 ) : IDisposable
 {
     /// <summary>A change that takes longer is cancelled. Any process does that, because the silos may have ended.</summary>
     public static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(8);
 
+    private const long Never = long.MinValue;
+
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
 
     // Requests do not overlap, so the copy never goes back to an earlier layout.
     private readonly SemaphoreSlim _turn = new(1);
     private volatile StreamLayout _current = StreamLayout.Of(new QueuePlan(options.QueueCount, options.RelaysOutboxEvents));
-    private long _readAt;
+    private long _readAt = Never;
     private long _changeSeenAt;
 
     public string Service => service;
@@ -38,6 +41,8 @@ internal sealed partial class QueueLayout(
     public string Provider => provider;
 
     public LatticeStreamOptions Options => options;
+
+    public TimeProvider Time => time;
 
     public QueuePlan Wanted { get; } = new(options.QueueCount, options.RelaysOutboxEvents);
 
@@ -53,7 +58,7 @@ internal sealed partial class QueueLayout(
     /// <summary>Returns the layout as it was at most some time ago. Concurrent callers share their requests.</summary>
     public async ValueTask<StreamLayout> GetAsync(TimeSpan maxAge, CancellationToken cancellation)
     {
-        long called = Stopwatch.GetTimestamp();
+        long called = time.GetTimestamp();
         if (!IsFresh())
         {
             await InTurnAsync(() => IsFresh() ? Task.CompletedTask : RefreshAsync(cancellation), cancellation).ConfigureAwait(false);
@@ -61,7 +66,7 @@ internal sealed partial class QueueLayout(
 
         return _current;
 
-        bool IsFresh() => Volatile.Read(ref _readAt) is not 0 and var readAt && Stopwatch.GetElapsedTime(readAt, called) < maxAge;
+        bool IsFresh() => Volatile.Read(ref _readAt) is not Never and var readAt && time.GetElapsedTime(readAt, called) < maxAge;
     }
 
     /// <param name="change">Gets the stored layout and its version. It returns the same object if there is nothing to do.</param>
@@ -107,7 +112,7 @@ internal sealed partial class QueueLayout(
 
     private StreamLayout CancelIfLate(StreamLayout streams)
     {
-        if (streams.Change is null || streams.Change != _current.Change || Stopwatch.GetElapsedTime(_changeSeenAt) < ChangeTimeout)
+        if (streams.Change is null || streams.Change != _current.Change || time.GetElapsedTime(_changeSeenAt) < ChangeTimeout)
         {
             return streams;
         }
@@ -119,7 +124,7 @@ internal sealed partial class QueueLayout(
     private async Task<Layout> StoreAsync(Func<Layout, Layout> change, CancellationToken cancellation)
     {
         ILatticeClient lattice = await ConnectAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-        long began = Stopwatch.GetTimestamp();
+        long began = time.GetTimestamp();
         Layout stored = await new LayoutRecords(lattice, service).UpdateAsync(change, cancellation).ConfigureAwait(false);
         StreamLayout? streams = stored.Streams.GetValueOrDefault(provider);
         if (streams is not null || !isSilo)
@@ -135,7 +140,7 @@ internal sealed partial class QueueLayout(
     {
         if (streams.Change != _current.Change)
         {
-            _changeSeenAt = Stopwatch.GetTimestamp();
+            _changeSeenAt = time.GetTimestamp();
         }
 
         if (streams.Plan != _current.Plan)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
@@ -11,7 +10,13 @@ namespace Lattice.Orleans.Streams;
 /// Counts the events that the length of a queue does not show: dead letters, and those that are kept for absent subscribers. At a limit,
 /// it closes the queue's gate for publishers. The owner of the queue does this in the background.
 /// </summary>
-internal sealed partial class QueueLimits(StreamQueue queue, LatticeStreamOptions options, ILogger logger, CancellationToken stopped)
+internal sealed partial class QueueLimits(
+    StreamQueue queue,
+    LatticeStreamOptions options,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken stopped
+)
 {
     private const int PausePerDuration = 20;
 
@@ -31,7 +36,7 @@ internal sealed partial class QueueLimits(StreamQueue queue, LatticeStreamOption
 
     private async Task CheckAndPauseAsync(ILatticeClient lattice, bool keepsEvents)
     {
-        long began = Stopwatch.GetTimestamp();
+        long began = time.GetTimestamp();
         try
         {
             await SetGateAsync(lattice, await FindExcessAsync(lattice, keepsEvents).ConfigureAwait(false)).ConfigureAwait(false);
@@ -47,8 +52,8 @@ internal sealed partial class QueueLimits(StreamQueue queue, LatticeStreamOption
             _hasFailed = true;
         }
 
-        TimeSpan pause = PausePerDuration * Stopwatch.GetElapsedTime(began);
-        await Task.Delay(pause < LongestPause ? pause : LongestPause, stopped).ConfigureAwait(false);
+        TimeSpan pause = PausePerDuration * time.GetElapsedTime(began);
+        await Task.Delay(pause < LongestPause ? pause : LongestPause, time, stopped).ConfigureAwait(false);
     }
 
     /// <summary>Returns why the queue takes no events; empty if it does.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 
@@ -28,7 +27,7 @@ internal sealed class QueueRouter(QueueLayout layout)
     /// <exception cref="LatticeOverloadedException">The change of the plan takes too long. Nothing is stored.</exception>
     public async Task<T> RouteAsync<T>(Func<QueuePlan, Task<T>> write, CancellationToken cancellation)
     {
-        long began = Stopwatch.GetTimestamp();
+        long began = layout.Time.GetTimestamp();
         while (true)
         {
             Interlocked.Increment(ref _writing);
@@ -57,14 +56,14 @@ internal sealed class QueueRouter(QueueLayout layout)
         bool hasRoom = Interlocked.Increment(ref _waiting) <= MaxWaiting;
         try
         {
-            while (hasRoom && Stopwatch.GetElapsedTime(began) < LongestWait)
+            while (hasRoom && layout.Time.GetElapsedTime(began) < LongestWait)
             {
                 if ((await layout.GetAsync(Polling, cancellation).ConfigureAwait(false)).Change is null)
                 {
                     return;
                 }
 
-                await Task.Delay(Polling, cancellation).ConfigureAwait(false);
+                await Task.Delay(Polling, layout.Time, cancellation).ConfigureAwait(false);
             }
 
             throw new LatticeOverloadedException(

@@ -54,12 +54,12 @@ internal sealed class StreamEvents : IBatchContainer
         || OnlyFor.Contains(caller.Type.ToString());
 
     /// <summary>Encodes the events: one byte for the format, what Orleans' serializer writes, and the <see cref="EventTime"/>.</summary>
-    public ReadOnlyMemory<byte> Encode(Serializer<StreamEvents> serializer)
+    public ReadOnlyMemory<byte> Encode(Serializer<StreamEvents> serializer, DateTimeOffset published)
     {
         var value = new ArrayBufferWriter<byte>();
         value.Write<byte>([RecordFormat.Current]);
         serializer.Serialize(this, value);
-        EventTime.Append(value, DateTimeOffset.UtcNow);
+        EventTime.Append(value, published);
         return value.WrittenMemory;
     }
 

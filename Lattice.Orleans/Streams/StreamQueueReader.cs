@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains;
@@ -23,6 +22,7 @@ namespace Lattice.Orleans.Streams;
 /// <param name="streams">The provider.</param>
 /// <param name="sweep">Finds the events that have not reached the queue.</param>
 /// <param name="limits">Holds the publishers back.</param>
+/// <param name="expiry">Keeps the events of former versions from expiring.</param>
 /// <param name="logger">Logs events that could not be delivered.</param>
 internal partial class StreamQueueReader(
     QueueId id,
@@ -31,6 +31,7 @@ internal partial class StreamQueueReader(
     LatticeStreamAdapter streams,
     OutboxSweep sweep,
     QueueLimits limits,
+    FormerExpiry expiry,
     ILogger<StreamQueueReader> logger
 ) : IQueueAdapterReceiver
 {
@@ -53,7 +54,7 @@ internal partial class StreamQueueReader(
     private readonly Queue<ReadEvent> _cached = new();
     private readonly Queue<ReadEvent> _failed = new();
     private readonly Queue<ReadEvent> _delivered = new();
-    private readonly FailedEvents _failures = new(queue, streams.Layout.Options, logger);
+    private readonly FailedEvents _failures = new(queue, streams.Layout.Options, streams.Layout.Time, logger);
     private readonly QueueGaps _gaps = new(queue);
     private SubscriberCursors? _cursors;
     private long _lastRead = -1;
@@ -61,11 +62,13 @@ internal partial class StreamQueueReader(
 
     // The record 'delivered', as this reader last saw it.
     private LatticeRecord? _stored;
-    private long _polledLeader;
+    private long? _polledLeader;
     private int _cachedBytes;
 
     // Bytes of the largest event of the last read. The next one may be as large.
     private int _largest = MaxBytesPerRead / MaxEventsPerRead;
+
+    private TimeProvider Time => streams.Layout.Time;
 
     /// <summary>Exists from the first read on.</summary>
     private SubscriberCursors Cursors =>
@@ -222,7 +225,7 @@ internal partial class StreamQueueReader(
         int delivered = (int)Math.Clamp(StreamQueue.NumberOf(_stored) - _lastRead, 0, records.Length);
         if (Array.IndexOf(records, null, delivered) is >= 0 and var first)
         {
-            LogMissing(queue.Name, _lastRead + first + 1, streams.Layout.Options.Retention);
+            LogMissing(queue.Name, _lastRead + first + 1);
         }
     }
 
@@ -231,14 +234,15 @@ internal partial class StreamQueueReader(
     /// </summary>
     private async Task<long> FindLastAsync(ILatticeClient lattice, CancellationToken cancellation)
     {
-        bool asksLeader = _polledLeader == 0 || Stopwatch.GetElapsedTime(_polledLeader) > LongestLocalPolling;
+        bool asksLeader = _polledLeader is not { } at || Time.GetElapsedTime(at) > LongestLocalPolling;
         if (asksLeader)
         {
             await SynchronizeAsync(lattice).ConfigureAwait(false);
             await _failures.RedeliverReadableAsync(lattice, CanRead, cancellation).ConfigureAwait(false);
             sweep.StartIfDue(lattice);
+            expiry.StartIfDue(lattice);
             limits.StartIfDue(lattice, Cursors.HasAny);
-            _polledLeader = Stopwatch.GetTimestamp();
+            _polledLeader = Time.GetTimestamp();
         }
 
         ReadConsistency consistency = asksLeader ? ReadConsistency.Linearizable : ReadConsistency.Local;
@@ -339,7 +343,7 @@ internal partial class StreamQueueReader(
             // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
             LogUnreadable(_lastRead, queue.Name, e);
             var unreadable = new ReadEvent(_lastRead, token, record.Revision, record.Value.Length, IsUnreadable: true);
-            _failed.Enqueue(unreadable with { Error = DeliveryError.Of(e, stream: null, subscriber: null) });
+            _failed.Enqueue(unreadable with { Error = DeliveryError.Of(e, Time.GetUtcNow(), stream: null, subscriber: null) });
             return null;
         }
     }
@@ -413,7 +417,7 @@ internal partial class StreamQueueReader(
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The stream queue '{Queue}' lacks event {Number}, and perhaps later ones. Unless a restore or the queue's former owner "
-            + "has removed them, they have expired undelivered after {Retention}"
+            + "has removed them, they have expired undelivered after the Retention of their publisher"
     )]
-    private partial void LogMissing(string queue, long number, TimeSpan retention);
+    private partial void LogMissing(string queue, long number);
 }

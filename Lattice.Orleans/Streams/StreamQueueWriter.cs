@@ -37,6 +37,8 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
 
     public LatticeStreamOptions Options => layout.Options;
 
+    public TimeProvider Time => layout.Time;
+
     /// <summary>Appends events and executes a command, if its conditions hold. Returns its result, without those of operations.</summary>
     /// <exception cref="LatticeOverloadedException">The queue is full. Nothing is stored.</exception>
     /// <exception cref="OutdatedPlanException">The events belong to another queue now. Nothing is stored.</exception>
@@ -240,7 +242,7 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
             [StreamQueue.IsUnchanged(queue.Last, last)],
             [
                 Operation.Put(queue.Last, StreamQueue.EncodeNumber(number + events.Count)),
-                .. events.Select((value, i) => Operation.Put(queue.KeyOf(number + 1 + i), value, Options.Retention)),
+                .. events.Select((value, i) => Operation.Put(queue.KeyOf(number + 1 + i), value, Options.TimeToLive)),
             ]
         );
     }

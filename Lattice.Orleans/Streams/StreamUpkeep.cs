@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
@@ -30,7 +29,7 @@ internal sealed class StreamUpkeep : Upkeep
     private readonly Announcer _announcer;
     private readonly QueueChanges _changes;
     private SiloAnnouncement _announcement;
-    private long _surveyedAt;
+    private long? _surveyedAt;
     private bool _hasStoppedAgents;
 
     public StreamUpkeep(string provider, IServiceProvider services, ILogger<StreamUpkeep> logger)
@@ -71,9 +70,9 @@ internal sealed class StreamUpkeep : Upkeep
             await Layout.UpdateAsync((stored, _) => _streams.Subscribers.AddSeenTo(stored), cancellation).ConfigureAwait(false);
         }
 
-        if (IsChanging(streams) || _surveyedAt == 0 || Stopwatch.GetElapsedTime(_surveyedAt) > SurveyInterval)
+        if (IsChanging(streams) || _surveyedAt is not { } at || Time.GetElapsedTime(at) > SurveyInterval)
         {
-            _surveyedAt = Stopwatch.GetTimestamp();
+            _surveyedAt = Time.GetTimestamp();
             await CoordinateIfFirstAsync(lattice, streams, cancellation).ConfigureAwait(false);
         }
 
@@ -149,12 +148,12 @@ internal sealed class StreamUpkeep : Upkeep
     /// <summary>The silo would run without reading its share of the queues.</summary>
     private async Task RequireOwnQueuesAsync(CancellationToken cancellation)
     {
-        long began = Stopwatch.GetTimestamp();
+        long began = Time.GetTimestamp();
         while (
             await Layout.GetAsync(Polling, cancellation).ConfigureAwait(false) is var streams && streams.Plan.Queues != Layout.Wanted.Queues
         )
         {
-            if (Stopwatch.GetElapsedTime(began) > FixedQueuesTimeout)
+            if (Time.GetElapsedTime(began) > FixedQueuesTimeout)
             {
                 throw new OrleansConfigurationException(
                     $"The stream provider '{Layout.Provider}' has {streams.Plan.Queues} queues, but QueueCount is {Layout.Wanted.Queues}. "
@@ -163,7 +162,7 @@ internal sealed class StreamUpkeep : Upkeep
                 );
             }
 
-            await Task.Delay(PollingInChange, cancellation).ConfigureAwait(false);
+            await Task.Delay(PollingInChange, Time, cancellation).ConfigureAwait(false);
         }
     }
 }

@@ -105,7 +105,7 @@ internal sealed partial class SubscriberCursors(StreamQueue queue, SubscriberVie
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "No running silo has the implicit subscriber '{Subscriber}'. Its events in the stream queue '{Queue}' are kept until it "
-            + "returns, or until their Retention ends. If the class was removed or renamed, run 'lattice applications forget-subscriber'"
+            + "returns. If the class was removed or renamed, run 'lattice applications forget-subscriber'"
     )]
     private partial void LogAbsent(string subscriber, string queue);
 }

@@ -1,8 +1,10 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Serialization.Configuration;
 using Orleans.Streams;
 
@@ -265,6 +267,38 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
         Assert.Single(_log.Entries, entry => entry.Contains("lacks event 1,", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Undelivered_events_do_not_expire_by_default()
+    {
+        await PublishAsync(Open(), 1);
+
+        Assert.Equal([null], await ReadExpiriesAsync(events: 1));
+    }
+
+    [Fact]
+    public async Task The_default_expiry_of_former_versions_is_removed_every_hour_and_another_one_stays()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        Provider former = Open(options => options.Retention = TimeSpan.FromDays(7));
+        await PublishAsync(Open(options => options.Retention = TimeSpan.FromDays(3)), 1);
+        await PublishAsync(former, 2);
+        Owner owner = new(Open(time: time));
+        await owner.ReadAsync();
+        await Eventually.HoldsAsync(() => ReadExpiriesAsync(events: 2), all => all[1] is null, Timeout, "the expiry is removed");
+        await PublishAsync(former, 3);
+
+        DateTimeOffset?[] expiries = await Eventually.HoldsAsync(PassAnHourAsync, all => all[2] is null, Timeout, "the next one too");
+
+        Assert.NotNull(expiries[0]);
+
+        async Task<DateTimeOffset?[]> PassAnHourAsync()
+        {
+            time.Advance(TimeSpan.FromHours(1));
+            await owner.ReadAsync();
+            return await ReadExpiriesAsync(events: 3);
+        }
+    }
+
     private static async Task PublishAsync(Provider publisher, int first, int last)
     {
         for (int i = first; i <= last; i++)
@@ -275,6 +309,12 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
 
     private static Task PublishAsync(Provider publisher, int number) =>
         publisher.Adapter.QueueMessageBatchAsync(Stream, [number], token: null, requestContext: null);
+
+    private Task<DateTimeOffset?[]> ReadExpiriesAsync(int events)
+    {
+        var queue = new StreamQueue(_service, "orders", 0);
+        return Task.WhenAll(Enumerable.Range(1, events).Select(async n => (await lattice.Client.GetAsync(queue.KeyOf(n)))!.ExpiresAt));
+    }
 
     private async Task<int> CountStoredAsync()
     {
@@ -288,7 +328,12 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     /// <summary>Opens the stream provider like another process.</summary>
-    private Provider Open(Action<LatticeStreamOptions>? configure = null, LatticeFixture? cluster = null, string unknownType = "")
+    private Provider Open(
+        Action<LatticeStreamOptions>? configure = null,
+        LatticeFixture? cluster = null,
+        string unknownType = "",
+        TimeProvider? time = null
+    )
     {
         IHost silo = (cluster ?? lattice).BuildSilo(
             silo =>
@@ -302,7 +347,8 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
                         streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
                     )
                     .ConfigureLogging(logging => logging.AddProvider(_log).SetMinimumLevel(LogLevel.Warning))
-                    .Services.PostConfigure<TypeManifestOptions>(types => types.WellKnownTypeAliases.Remove(unknownType)),
+                    .Services.AddSingleton(new ProviderClock(time ?? TimeProvider.System))
+                    .PostConfigure<TypeManifestOptions>(types => types.WellKnownTypeAliases.Remove(unknownType)),
             _service
         );
         _silos.Add(silo);
