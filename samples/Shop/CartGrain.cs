@@ -18,26 +18,31 @@ internal sealed class CartGrain([PersistentState("cart")] IPersistentState<Cart>
 {
     public Task AddAsync(string item)
     {
-        // The cart has the id of its order, so ordering it again after a failure gives no second one.
-        cart.State = cart.RecordExists
-            ? cart.State with
-            {
-                Items = cart.State.Items.Append(item).ToList(),
-            }
-            : new Cart(Guid.NewGuid(), new List<string> { item });
+        Cart before = cart.RecordExists ? cart.State : new Cart(Guid.NewGuid(), []);
+        cart.State = before with { Items = before.Items.Append(item).ToList() };
         return cart.WriteStateAsync();
     }
 
     public async Task<bool> OrderAsync(string? coupon)
     {
+        // A failed write may have left a cart in memory that is not stored.
+        await cart.ReadStateAsync();
         if (!cart.RecordExists)
         {
             return false;
         }
 
-        await GrainFactory
-            .GetGrain<IOrderGrain>(cart.State.Order)
-            .PlaceAsync(new Order(this.GetPrimaryKeyString(), cart.State.Items, coupon, DateTime.UtcNow));
+        coupon = string.IsNullOrWhiteSpace(coupon) ? null : coupon.Trim().ToUpperInvariant();
+        var wanted = new Order(this.GetPrimaryKeyString(), cart.State.Items, coupon, DateTime.UtcNow);
+        Order stored = await GrainFactory.GetGrain<IOrderGrain>(cart.State.Order).PlaceAsync(wanted);
+        if (stored.Items.Count < wanted.Items.Count)
+        {
+            // An earlier attempt has ordered the first items.
+            cart.State = new Cart(Guid.NewGuid(), wanted.Items.Skip(stored.Items.Count).ToList());
+            await cart.WriteStateAsync();
+            return await OrderAsync(coupon == stored.Coupon ? null : coupon);
+        }
+
         await cart.ClearStateAsync();
         return true;
     }

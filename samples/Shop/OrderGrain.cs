@@ -10,7 +10,7 @@ public sealed record Order(string Customer, IReadOnlyList<string> Items, string?
 public interface IOrderGrain : IGrainWithGuidKey
 {
     [Alias("place")]
-    Task PlaceAsync(Order placed);
+    Task<Order> PlaceAsync(Order placed);
 }
 
 internal sealed class OrderGrain([PersistentState("order")] IPersistentState<Order> order, StateOutbox<Order> outbox)
@@ -18,11 +18,11 @@ internal sealed class OrderGrain([PersistentState("order")] IPersistentState<Ord
         IOrderGrain,
         IRemindable
 {
-    public async Task PlaceAsync(Order placed)
+    public async Task<Order> PlaceAsync(Order placed)
     {
         if (order.RecordExists)
         {
-            return;
+            return order.State;
         }
 
         IAsyncStream<Purchase> purchases = this.GetStreamProvider("events").GetStream<Purchase>("purchases", placed.Customer);
@@ -39,6 +39,8 @@ internal sealed class OrderGrain([PersistentState("order")] IPersistentState<Ord
             DeactivateOnIdle();
             throw;
         }
+
+        return placed;
     }
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)

@@ -22,7 +22,7 @@ internal static class Routes
     {
         try
         {
-            return await grains.GetGrain<ICartGrain>(customer).OrderAsync(coupon is "" ? null : coupon)
+            return await grains.GetGrain<ICartGrain>(customer).OrderAsync(coupon)
                 ? Results.Ok()
                 : Results.Text("The cart is empty.", statusCode: 409);
         }

@@ -6,12 +6,19 @@ let after = "";
 let next = "";
 
 async function read(path) {
-  return (await fetch(path)).json();
+  const answer = await fetch(path, { signal: AbortSignal.timeout(5_000) });
+  if (!answer.ok) {
+    throw new Error(`${path}: ${answer.status}`);
+  }
+
+  return answer.json();
 }
 
+// Without an answer, the change may have been stored or not.
 async function post(path) {
-  const answer = await fetch(path, { method: "POST" });
-  part("notice").textContent = answer.ok ? "" : await answer.text() || "The shop does not answer.";
+  const answer = await fetch(path, { method: "POST", signal: AbortSignal.timeout(30_000) }).catch(() => null);
+  const failure = answer?.status === 409 ? await answer.text() : "The shop has not confirmed this. Check your cart and orders.";
+  part("notice").textContent = answer?.ok ? "" : failure;
 }
 
 function list(id, orders) {
@@ -21,6 +28,15 @@ function list(id, orders) {
 }
 
 async function refresh() {
+  try {
+    await show();
+    part("outage").textContent = "";
+  } catch {
+    part("outage").textContent = "The shop does not answer. This page may be out of date, and keeps trying.";
+  }
+}
+
+async function show() {
   const [own, all, today] = await Promise.all([
     read(`customers/${customer()}`), read(`orders?after=${encodeURIComponent(after)}`), read("orders/today")]);
   part("cart").textContent = own.cart.length ? `${own.cart.join(", ")}. Kept until ${time(own.expires)}.` : "Empty.";
@@ -39,5 +55,7 @@ for (const button of document.querySelectorAll("[data-item]")) {
 
 part("order").onclick = () => post(`carts/${customer()}/order?coupon=${encodeURIComponent(part("coupon").value)}`).then(refresh);
 part("more").onclick = () => (after = next, refresh());
-setInterval(refresh, 1000);
-refresh();
+while (true) {
+  await refresh();
+  await new Promise(resolve => setTimeout(resolve, 1000));
+}
