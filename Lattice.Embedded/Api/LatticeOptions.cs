@@ -12,8 +12,8 @@ public sealed partial class LatticeOptions
     public int? Node { get; set; }
 
     /// <summary>
-    /// Data directory of this node. Required with <see cref="Peers"/>. Without them, the default is a directory for this
-    /// application and user.
+    /// Data directory of this node. Required with <see cref="Peers"/>, and in a deployed container. Otherwise the default is a
+    /// directory for this application and user.
     /// </summary>
     public string? DataDirectory { get; set; }
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Lattice.Embedded.Embedding;
 
-/// <summary>Warns of a node that keeps its data in the user's folder outside of development. A new container has an empty one.</summary>
+/// <summary>Warns of a node that keeps its data in the user's folder outside of development.</summary>
 internal sealed partial class DevelopmentFolderWarning(
     string folder,
     IHostEnvironment environment,

@@ -7,6 +7,7 @@ using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Networking.Shared;
@@ -43,6 +44,11 @@ internal static class EmbeddedNode
         services.AddSingleton<IConfigurationValidator>(new SiloNameValidator(services));
         if (options.DataDirectory is null)
         {
+            services.AddSingleton<IConfigurationValidator>(provided => new ContainerFolderValidator(
+                settings.Storage.DataDirectory,
+                provided.GetService<ProcessSurroundings>() ?? ProcessSurroundings.Current,
+                provided.GetRequiredService<IHostEnvironment>()
+            ));
             services.AddSingleton(provided =>
                 ActivatorUtilities.CreateInstance<DevelopmentFolderWarning>(provided, settings.Storage.DataDirectory)
             );

@@ -3,6 +3,7 @@ using Lattice.Embedded.Membership;
 using Lattice.Embedded.Security;
 using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -19,6 +20,24 @@ internal sealed class ClusteringValidator(IMembershipTable table) : IConfigurati
             throw new OrleansConfigurationException(
                 $"The application configures the clustering twice: with Membership of AddLattice, and with {table.GetType().Name}. "
                     + "Remove one of them. Without Membership, the silo keeps the application's clustering."
+            );
+        }
+    }
+}
+
+/// <summary>Reports a node that would keep its data in the user's folder of a container, which the next deployment replaces.</summary>
+internal sealed class ContainerFolderValidator(string folder, ProcessSurroundings process, IHostEnvironment environment)
+    : IConfigurationValidator
+{
+    /// <inheritdoc/>
+    public void ValidateConfiguration()
+    {
+        if (process.IsDeployedContainer(environment.IsDevelopment()))
+        {
+            throw new OrleansConfigurationException(
+                "AddLattice needs a DataDirectory in a container, because the next deployment would begin without the data. Mount a "
+                    + "volume, and name it: AddLattice(options => options.DataDirectory = \"/data/lattice\"). The data of earlier runs is "
+                    + $"in {folder}. If that folder is on a volume already, set DataDirectory to it."
             );
         }
     }

@@ -29,6 +29,36 @@ public sealed class HiddenDataTests
         );
     }
 
+    [Theory]
+    [InlineData("", false, false)]
+    [InlineData("DOTNET_RUNNING_IN_CONTAINER", false, true)]
+    [InlineData("KUBERNETES_SERVICE_HOST", false, true)]
+    [InlineData("/.dockerenv", false, true)]
+    [InlineData("/run/.containerenv", false, true)]
+    [InlineData("container", false, true)]
+    [InlineData("/.dockerenv Development CI", false, true)]
+    [InlineData("/.dockerenv DOTNET_RUNNING_IN_CONTAINER", true, true)]
+    [InlineData("KUBERNETES_SERVICE_HOST", true, true)]
+    [InlineData("/.dockerenv", true, false)]
+    [InlineData("DOTNET_RUNNING_IN_CONTAINER Development", true, false)]
+    [InlineData("DOTNET_RUNNING_IN_CONTAINER REMOTE_CONTAINERS", true, false)]
+    [InlineData("DOTNET_RUNNING_IN_CONTAINER CI", true, false)]
+    public void A_node_without_a_data_directory_is_refused_in_a_deployed_container(string signs, bool isInBuildFolder, bool isRefused)
+    {
+        string[] present = signs.Split(' ');
+        string folder = isInBuildFolder ? AppContext.BaseDirectory : Path.GetTempPath();
+        var process = new ProcessSurroundings(name => present.Contains(name) ? "true" : null, present.Contains, folder);
+        string environment = present.Contains("Development") ? "Development" : "Production";
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
+        builder.Services.AddSingleton(process);
+        using IHost host = builder.UseOrleans(silo => silo.AddLattice()).Build();
+        IConfigurationValidator check = host.Services.GetServices<IConfigurationValidator>().OfType<ContainerFolderValidator>().Single();
+
+        Exception? refusal = Record.Exception(check.ValidateConfiguration);
+
+        Assert.Equal(isRefused, refusal?.Message.Contains("needs a DataDirectory in a container", StringComparison.Ordinal) == true);
+    }
+
     [Fact]
     public async Task A_configuration_file_does_not_hide_the_states_of_the_service_id_that_it_replaces()
     {
