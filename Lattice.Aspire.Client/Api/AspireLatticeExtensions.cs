@@ -113,11 +113,7 @@ public static class AspireLatticeExtensions
                 .Add(
                     new HealthCheckRegistration(
                         healthCheck,
-                        services => new LatticeHealthCheck(
-                            key is null
-                                ? services.GetRequiredService<LatticeClient>()
-                                : services.GetRequiredKeyedService<LatticeClient>(key)
-                        ),
+                        services => new LatticeHealthCheck(ApplicationClient.Find(services, key)!),
                         failureStatus: null,
                         tags: null
                     )

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Lattice.Client.Core;
 
 namespace Lattice.Client;
 
@@ -29,7 +30,14 @@ public static class ClientActivity
 
         // The current activity belongs to whichever caller happened to start the call. It must not become the parent.
         Activity.Current = null;
-        List<ActivityContext> known = [.. callers.Where(c => c != default)];
+        List<ActivityContext> waiting = [.. callers.Where(c => c != BackgroundWork.Context)];
+        if (waiting is [])
+        {
+            BackgroundWork.Enter();
+            return null;
+        }
+
+        List<ActivityContext> known = [.. waiting.Where(c => c != default)];
         List<ActivityContext> recorded = [.. known.Where(c => c.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))];
         return recorded switch
         {

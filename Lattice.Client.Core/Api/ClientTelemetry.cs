@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Lattice.Client.Core;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client;
@@ -21,6 +22,8 @@ public static class ClientTelemetry
 
     /// <summary>Callers check this first, so that an operation without a listener allocates nothing.</summary>
     internal static bool IsEnabled => Duration.Enabled || Source.HasListeners();
+
+    internal static bool IsTraced => Source.HasListeners() || ClientActivity.Source.HasListeners();
 
     internal static string NameOf(Command command) =>
         command switch
@@ -46,9 +49,10 @@ public static class ClientTelemetry
             tags.Add("db.namespace", cluster);
         }
 
-        using Activity? activity = Source.HasListeners()
-            ? Source.StartActivity($"{operation} {cluster}".TrimEnd(), ActivityKind.Client, parentContext: default, tags)
-            : null;
+        using Activity? activity =
+            Source.HasListeners() && !BackgroundWork.IsActive
+                ? Source.StartActivity($"{operation} {cluster}".TrimEnd(), ActivityKind.Client, parentContext: default, tags)
+                : null;
         long began = Stopwatch.GetTimestamp();
         try
         {

@@ -103,6 +103,7 @@ internal sealed class KeepAlive : IDisposable
 
     private async Task RenewAsync()
     {
+        using BackgroundWork.Scope background = BackgroundWork.Enter();
         long sent = _time.GetTimestamp();
         try
         {

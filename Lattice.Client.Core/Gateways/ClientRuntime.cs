@@ -40,7 +40,7 @@ internal class ClientRuntime
     /// <summary>Runs work after the work that was queued before.</summary>
     public virtual void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
-    /// <summary>Starts work that handles its own exceptions. It does not inherit the caller's locks, scheduler and trace.</summary>
+    /// <summary>Starts <see cref="BackgroundWork"/> that handles its own exceptions, outside the caller's locks and scheduler.</summary>
     public void Start(Func<Task> work) => Queue(new Work(work));
 
     /// <summary>Like <see cref="Task.Yield"/>.</summary>
@@ -50,7 +50,11 @@ internal class ClientRuntime
 
     private sealed class Work(Func<Task> work) : IThreadPoolWorkItem
     {
-        public void Execute() => _ = work();
+        public void Execute()
+        {
+            using BackgroundWork.Scope background = BackgroundWork.Enter();
+            _ = work();
+        }
     }
 
     internal readonly struct YieldAwaiter(ClientRuntime runtime) : INotifyCompletion

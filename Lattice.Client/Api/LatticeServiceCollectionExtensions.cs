@@ -74,10 +74,7 @@ public static class LatticeServiceCollectionExtensions
         // A null key registers a service without one.
         services.AddKeyedSingleton(key, (provider, _) => Create(provider, name));
         services.AddKeyedSingleton<ILatticeClient>(key, (provider, _) => Find(provider, key));
-        services.AddSingleton<IHostedService>(provider => new ClientStart(
-            Find(provider, key),
-            provider.GetRequiredService<IOptionsMonitor<LatticeClientOptions>>().Get(name)
-        ));
+        services.AddSingleton<IHostedService>(provider => new ClientStart(provider, key));
         return services;
     }
 
@@ -96,11 +93,18 @@ public static class LatticeServiceCollectionExtensions
         }
     }
 
-    /// <summary>Creates the client when the host starts, which checks its options, and connects it if this is required.</summary>
-    private sealed class ClientStart(LatticeClient client, LatticeClientOptions options) : IHostedService
+    /// <summary>
+    /// Creates the client when the host starts, which checks its options, and connects it if this is required. A client that a test has
+    /// replaced needs neither.
+    /// </summary>
+    private sealed class ClientStart(IServiceProvider provider, string? key) : IHostedService
     {
+        private readonly LatticeClient? _client = ApplicationClient.Find(provider, key) as LatticeClient;
+
+        private bool ConnectsOnStart => provider.GetRequiredService<IOptionsMonitor<LatticeClientOptions>>().Get(key).ConnectOnStart;
+
         public Task StartAsync(CancellationToken cancellationToken) =>
-            options.ConnectOnStart ? client.ConnectAsync(cancellationToken) : Task.CompletedTask;
+            _client is not null && ConnectsOnStart ? _client.ConnectAsync(cancellationToken) : Task.CompletedTask;
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }

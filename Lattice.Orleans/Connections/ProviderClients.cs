@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Lattice.Orleans.Connections;
 
@@ -9,23 +10,24 @@ namespace Lattice.Orleans.Connections;
 internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<LatticeClientOptions, Lazy<Task<LatticeClient>>> _separate = new();
+    private readonly ConcurrentDictionary<string, ProviderClient?> _shared = new();
+    private readonly Lazy<string[]> _replacedGateways = new(() => FindReplacedGateways(services));
+    private readonly GrainCalls _calls = new(services);
 
     /// <summary>Returns the provider's client.</summary>
     /// <exception cref="LatticeException">The separate client cannot connect. The next call tries again.</exception>
     public ValueTask<ILatticeClient> GetAsync(LatticeProviderOptions options) =>
-        options.Client is { } separate ? ConnectAsync(separate)
+        options.Client is { } separate && !IsOfReplacedCluster(separate) ? ConnectAsync(separate)
         : FindShared(options) is { } shared ? new ValueTask<ILatticeClient>(shared)
         : throw new InvalidOperationException("The application has no LatticeClient. Add one with AddLatticeClient.");
 
-    /// <summary>
-    /// Returns the application's client; null if there is none. A <see cref="LatticeClient"/> comes first, because the application's
-    /// <see cref="ILatticeClient"/> may add a prefix, which would hide the stored records.
-    /// </summary>
-    public ILatticeClient? FindShared(LatticeProviderOptions options)
-    {
-        string? key = options.ServiceKey is { Length: > 0 } named ? named : null;
-        return services.GetKeyedService<LatticeClient>(key) ?? services.GetKeyedService<ILatticeClient>(key);
-    }
+    /// <summary>Returns the <see cref="ApplicationClient"/>; null if there is none.</summary>
+    public ILatticeClient? FindShared(LatticeProviderOptions options) =>
+        _shared.GetOrAdd(
+            options.Client is null ? options.ServiceKey ?? "" : "",
+            static (key, self) => self.FindShared(key is "" ? null : key),
+            this
+        );
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -41,6 +43,18 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
         }
     }
 
+    private static string[] FindReplacedGateways(IServiceProvider services) =>
+        services.GetService<IOptions<LatticeClientOptions>>()?.Value is { Gateways.Count: > 0 } own
+        && ApplicationClient.IsReplaced(services)
+            ? [.. own.Gateways]
+            : [];
+
+    /// <summary>Under Aspire, the providers get clients of their own from the connection string of the application's client.</summary>
+    private bool IsOfReplacedCluster(LatticeClientOptions separate) =>
+        _replacedGateways.Value is [_, ..] replaced && separate.Gateways.Intersect(replaced).Any();
+
+    private ProviderClient? FindShared(string? key) => ApplicationClient.Find(services, key) is { } client ? new(client, _calls) : null;
+
     private async ValueTask<ILatticeClient> ConnectAsync(LatticeClientOptions options)
     {
         Lazy<Task<LatticeClient>> connection = _separate.GetOrAdd(
@@ -50,7 +64,7 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
         );
         try
         {
-            return await connection.Value.ConfigureAwait(false);
+            return new ProviderClient(await connection.Value.ConfigureAwait(false), _calls);
         }
         catch
         {

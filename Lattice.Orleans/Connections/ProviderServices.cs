@@ -29,6 +29,7 @@ internal static class ProviderServices
 
         services.TryAddSingleton<ProviderClients>();
         services.TryAddSingleton<SiloWarnings>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, GrainCalls>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderGrantCheck>());
         if (typeof(TOptions) == typeof(LatticeTransactionalStateStorageOptions))
         {

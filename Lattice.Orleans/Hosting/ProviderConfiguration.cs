@@ -40,7 +40,7 @@ internal static class ProviderConfiguration
         {
             string? key = section["ServiceKey"];
             string? name = section["ConnectionName"]
-                ?? (string.IsNullOrEmpty(key) || services.GetKeyedService<LatticeClient>(key) is not null ? null : key);
+                ?? (string.IsNullOrEmpty(key) || ApplicationClient.Find(services, key) is not null ? null : key);
             connection = name is null ? null : services.GetRequiredService<IConfiguration>().GetConnectionString(name);
         }
 

@@ -39,6 +39,21 @@ public sealed class ClientTests
     }
 
     [Fact]
+    public async Task The_start_and_the_health_checks_use_the_replacements_of_a_test()
+    {
+        _builder.AddLatticeClient("state", configureOptions: options => options.ConnectOnStart = true);
+        _builder.AddKeyedLatticeClient("orders");
+        _builder.Services.AddSingleton<ILatticeClient>(new InMemoryLatticeClient());
+        _builder.Services.AddKeyedSingleton<ILatticeClient>("orders", new InMemoryLatticeClient());
+        using IHost host = _builder.Build();
+
+        await host.StartAsync();
+
+        Assert.Equal(HealthStatus.Healthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+        await host.StopAsync();
+    }
+
+    [Fact]
     public void A_second_client_without_a_key_is_rejected()
     {
         _builder.AddLatticeClient("state");
