@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Lattice.Client;
@@ -12,17 +13,21 @@ public static class LatticeAspNetCoreServices
 {
     /// <summary>Registers an <see cref="IDistributedCache"/>, which is also an <see cref="IBufferDistributedCache"/>.</summary>
     /// <param name="services">The services.</param>
-    /// <param name="prefix">Prefix of the keys.</param>
+    /// <param name="prefix">Prefix of the keys. Null: <c>cache/APPLICATION/</c>, with the <c>ApplicationName</c> of the host.</param>
     /// <param name="clientKey">Key of a keyed client; null: the default client.</param>
     public static IServiceCollection AddLatticeDistributedCache(
         this IServiceCollection services,
-        string prefix = "cache/",
+        string? prefix = null,
         object? clientKey = null
     )
     {
-        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        if (prefix is not null)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(prefix);
+        }
+
         services.AddSingleton<IBufferDistributedCache>(provider => new LatticeCache(
-            ClientOf(provider, clientKey).WithPrefix(prefix),
+            ClientOf(provider, clientKey).WithPrefix(prefix ?? $"cache/{Uri.EscapeDataString(ApplicationName.Of(provider))}/"),
             provider.GetService<TimeProvider>() ?? TimeProvider.System
         ));
         return services.AddSingleton<IDistributedCache>(provider => provider.GetRequiredService<IBufferDistributedCache>());
@@ -40,10 +45,16 @@ public static class LatticeAspNetCoreServices
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         IDataProtectionBuilder builder = services.AddDataProtection();
+        services.TryAddSingleton<KeyRingOwner>();
+        services.AddHostedService(provider => provider.GetRequiredService<KeyRingOwner>());
         services
             .AddOptions<KeyManagementOptions>()
             .Configure<IServiceProvider>(
-                (options, provider) => options.XmlRepository = new LatticeXmlRepository(ClientOf(provider, clientKey).WithPrefix(prefix))
+                (options, provider) =>
+                    options.XmlRepository = new LatticeXmlRepository(
+                        ClientOf(provider, clientKey).WithPrefix(prefix),
+                        provider.GetRequiredService<KeyRingOwner>()
+                    )
             );
         return builder;
     }
