@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
@@ -15,6 +16,9 @@ namespace Lattice.Orleans.Tests.Layouts;
 internal sealed record NewsVersion(int Queues, bool Relays = false, bool HasBilling = true, bool HasMail = true)
 {
     public LoginIndex Logins { get; init; } = new(Name: null);
+
+    /// <summary>The clock of the providers.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 
 /// <summary>Silos with two subscriber classes and an index of logins, and a client whose <c>QueueCount</c> no silo has.</summary>
@@ -161,6 +165,7 @@ internal sealed class NewsApplication : IAsyncDisposable
             .AddLatticeGrainStorageAsDefault(version.Logins.AddTo)
             .AddLatticeStreams("events", o => (o.QueueCount, o.RelaysOutboxEvents) = (version.Queues, version.Relays), ConfigureStreams)
             .Services.AddSingleton(Received)
+            .AddSingleton(new ProviderClock(version.Time))
             .AddSingleton<IGrainTypeProvider, LoginGrainType>()
             .PostConfigure<GrainTypeOptions>(o =>
                 o.Classes.RemoveWhere(type =>

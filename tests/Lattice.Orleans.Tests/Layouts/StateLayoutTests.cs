@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
@@ -79,6 +80,7 @@ public sealed class StateLayoutTests : IDisposable
     {
         await using TestCluster silos = await TestSilos.StartAsync(_lattice, "wiki", silo =>
             silo.AddLatticeGrainStorage("orders", o => o.Index<Order>("code", order => order.Code))
+                .Services.AddSingleton(new ProviderClock(new FastTime()))
         );
         IGrainStorage storage = silos.GetSiloServiceProvider().GetRequiredKeyedService<IGrainStorage>("orders");
         var undeclared = GrainId.Create("undeclared", "1");

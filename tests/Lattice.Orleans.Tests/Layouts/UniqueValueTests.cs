@@ -35,10 +35,10 @@ public sealed class UniqueValueTests
     [Fact]
     public async Task While_two_functions_run_no_silo_gives_a_value_away()
     {
-        await using NewsApplication news = await StartWithAnnAsync(First);
+        await using NewsApplication news = await StartWithAnnAsync(First, new FastTime());
         SiloHandle old = news.Cluster.Silos[0];
 
-        SiloHandle added = await news.AddSiloAsync(VersionWith(First with { IgnoresCase = true }));
+        SiloHandle added = await news.AddSiloAsync(VersionWith(First with { IgnoresCase = true }, new FastTime()));
 
         string?[] results = await Task.WhenAll(news.TakeAsync("second", "ANN", added), news.TakeAsync("third", "Ann", old));
         Assert.All(results, result => Assert.Equal(Undecided, result));
@@ -93,14 +93,15 @@ public sealed class UniqueValueTests
             failure = await services.GetRequiredService<IGrainFactory>().GetGrain<ILoginGrain>("first").TakeAsync("admin");
     }
 
-    private static NewsVersion VersionWith(LoginIndex index) => new(Queues: 1) { Logins = index };
+    private static NewsVersion VersionWith(LoginIndex index, TimeProvider? time = null) =>
+        new(Queues: 1) { Logins = index, Time = time ?? TimeProvider.System };
 
     private static Task<string?> TakeWhenDecidedAsync(NewsApplication news, string grain, string login) =>
         Eventually.HoldsAsync(() => news.TakeAsync(grain, login), result => result != Undecided, OrderApplication.Timeout, "a decision");
 
-    private static async Task<NewsApplication> StartWithAnnAsync(LoginIndex index)
+    private static async Task<NewsApplication> StartWithAnnAsync(LoginIndex index, TimeProvider? time = null)
     {
-        NewsApplication news = await NewsApplication.StartAsync(VersionWith(index));
+        NewsApplication news = await NewsApplication.StartAsync(VersionWith(index, time));
         Assert.Null(await TakeWhenDecidedAsync(news, "first", "ann"));
         return news;
     }
