@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Lattice.Client;
 using Lattice.Client.Core;
@@ -11,6 +12,7 @@ namespace Lattice.Orleans.Connections;
 /// The client as the providers see it: each request without a caller is <see cref="BackgroundWork"/>. That includes the polling and the
 /// heartbeats for which Orleans calls the providers.
 /// </summary>
+[SuppressMessage("Usage", "MA0100", Justification = "A request keeps the mark that it had at its start.")]
 internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : ILatticeClient, IClientClock, ILimitedScans
 {
     public TimeProvider Time => IClientClock.Of(inner);

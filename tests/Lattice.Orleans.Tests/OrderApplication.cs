@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.TestingHost;
@@ -34,7 +35,8 @@ internal sealed class OrderApplication : IAsyncDisposable
         ILatticeClient lattice,
         Action<LatticeGrainStorageOptions>? version = null,
         short silos = 1,
-        string? service = null
+        string? service = null,
+        TimeProvider? time = null
     )
     {
         var application = new OrderApplication { Version = version ?? Indexed, Service = service ?? LatticeFixture.NewService() };
@@ -47,7 +49,8 @@ internal sealed class OrderApplication : IAsyncDisposable
                     .AddLatticeStreams("events")
                     .UseLatticeReminderService()
                     .AddLatticeLogConsistencyProvider("ledgers")
-                    .Services.PostConfigure<GrainTypeOptions>(o =>
+                    .Services.AddSingleton(new ProviderClock(time ?? TimeProvider.System))
+                    .PostConfigure<GrainTypeOptions>(o =>
                         o.Classes.RemoveWhere(type => type == typeof(OrderGrain) && !application.HostsOrders)
                     ),
             client => client.AddLatticeStreams("events"),

@@ -65,7 +65,7 @@ public sealed class IndexDeploymentTests
     [Fact]
     public async Task An_index_is_replaced_in_steps_while_lookups_continue_and_then_its_records_are_deleted()
     {
-        await using OrderApplication shop = await StartWithOrderAsync(ByCode);
+        await using OrderApplication shop = await StartWithOrderAsync(ByCode, new Layouts.FastTime());
 
         await RollAsync((Action<LatticeGrainStorageOptions>)ByCode + ByUpperCode, "code", "a");
         await shop.StatusAsync("upper", status => status.IsComplete);
@@ -165,9 +165,9 @@ public sealed class IndexDeploymentTests
     private static void ByUpperCode(LatticeGrainStorageOptions options) =>
         options.Index<Order>("upper", order => order.Code?.ToUpperInvariant(), unique: true);
 
-    private async Task<OrderApplication> StartWithOrderAsync(Action<LatticeGrainStorageOptions> version)
+    private async Task<OrderApplication> StartWithOrderAsync(Action<LatticeGrainStorageOptions> version, TimeProvider? time = null)
     {
-        OrderApplication shop = await StartAsync(_lattice, version);
+        OrderApplication shop = await StartAsync(_lattice, version, time: time);
         await shop.StatusAsync("code", status => status.IsComplete);
         await shop["first"].SetAsync(new Order { Code = "a" });
         return shop;
