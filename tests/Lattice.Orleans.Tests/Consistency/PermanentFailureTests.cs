@@ -1,4 +1,3 @@
-using Lattice.Client;
 using Lattice.Grains.Requests;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
