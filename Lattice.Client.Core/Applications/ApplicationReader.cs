@@ -35,11 +35,19 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
             await Task.WhenAll(layout.Indexes.Select(ReadIndexAsync)),
             [.. streams.Select(provider => provider.Report)],
             census?.Reminders,
-            [.. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct(), .. undelivered]
+            [.. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct(), .. undelivered, .. FindUnshared(layout, silos)]
         );
 
         long? RecordsOf(DeclaredState state) => census is not null && census.States.TryGetValue(state, out long records) ? records : null;
     }
+
+    private static IEnumerable<string> FindUnshared(Layout layout, AnnouncedSilo[] silos) =>
+        from provider in layout.Streams.Keys
+        let readers = Array.FindAll(silos, silo => silo.Part == AnnouncedSilo.PartOfStreams(provider))
+        where readers.DistinctBy(silo => silo.Cluster).Count() > 1
+        from cluster in readers.Where(silo => !silo.Announcement.SharesQueues).Select(silo => silo.Cluster).Distinct()
+        select $"Silos with the ClusterId '{cluster}' run Lattice 0.6.0, and delete the events of the stream provider '{provider}' before "
+            + "the other set of silos has them. Stop one of the sets";
 
     /// <summary>While no silo runs, the application is only stopped.</summary>
     private static bool IsRemoved(string provider, AnnouncedSilo[] silos) =>

@@ -21,13 +21,18 @@ internal sealed class DeadLetters(ILatticeClient lattice, StreamQueue queue)
     /// <summary>Returns false if another process has moved or deleted the dead letter.</summary>
     public async Task<bool> RedeliverAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation) =>
         await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false) is { } letter
-        && await MoveToEndAsync(key, letter, next => [Operation.Put(queue.KeyOf(next), letter.Value), DeleteError(key)], cancellation)
+        && await MoveToEndAsync(
+                key,
+                letter,
+                next => [Operation.Put(queue.KeyOf(next), letter.Value), Operation.Delete(key), DeleteError(key)],
+                cancellation
+            )
             .ConfigureAwait(false);
 
-    /// <summary>Deletes a record, and gives its event the next number of the queue. Returns false if the record has changed.</summary>
+    /// <summary>Gives the event of a record the next number of the queue. Returns false if the record has changed.</summary>
     /// <param name="key">Key of the record.</param>
     /// <param name="record">The record as it was read.</param>
-    /// <param name="store">Returns the operations that store the event with a number.</param>
+    /// <param name="store">Returns the operations that store the event with a number, and may delete the record.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<bool> MoveToEndAsync(
         ReadOnlyMemory<byte> key,
@@ -42,7 +47,7 @@ internal sealed class DeadLetters(ILatticeClient lattice, StreamQueue queue)
             long next = StreamQueue.NumberOf(last) + 1;
             var move = new Command(
                 [Condition.HasRevision(key, record.Revision), StreamQueue.IsUnchanged(queue.Last, last)],
-                [Operation.Put(queue.Last, StreamQueue.EncodeNumber(next)), .. store(next), Operation.Delete(key)]
+                [Operation.Put(queue.Last, StreamQueue.EncodeNumber(next)), .. store(next)]
             );
             CommandResult result = await lattice.ExecuteAsync(move, cancellation).ConfigureAwait(false);
             if (result.Status == CommandStatus.Done || !result.Held[0])

@@ -7,7 +7,7 @@ namespace Lattice.Client.Core.Applications;
 /// <param name="Delivered">Number up to which its events are delivered.</param>
 /// <param name="Last">Number of its last event.</param>
 /// <param name="Base">Is added to its numbers to form sequence tokens.</param>
-/// <param name="Behind">The subscriber classes for which delivered events are kept.</param>
+/// <param name="Behind">The subscribers for which delivered events are kept.</param>
 /// <param name="HasSavedEvents">Whether events are on their way to it.</param>
 internal sealed record QueueStatus(StreamQueue Queue, long Delivered, long Last, long Base, string[] Behind, bool HasSavedEvents)
 {
@@ -38,7 +38,8 @@ internal sealed class QueueSurvey(ILatticeClient lattice, string service, string
         LatticeRecord? last = await lattice.GetAsync(queue.Last, cancellation: cancellation).ConfigureAwait(false);
         LatticeRecord? tokenBase = await lattice.GetAsync(queue.Base, cancellation: cancellation).ConfigureAwait(false);
         string[] behind = await lattice
-            .ScanAsync(queue.Cursors, KeyRange.Prefix(queue.Cursors).To, keysOnly: true, cancellation: cancellation)
+            .ScanAsync(queue.Cursors, KeyRange.Prefix(queue.Cursors).To, cancellation: cancellation)
+            .Where(cursor => StreamQueue.NumberOf(cursor.Record) < StreamQueue.NumberOf(delivered))
             .Select(queue.SubscriberOf)
             .ToArrayAsync(cancellation)
             .ConfigureAwait(false);

@@ -10,13 +10,15 @@ namespace Lattice.Client.Core.Applications;
 /// <param name="Change">Set while publishers wait for another plan.</param>
 /// <param name="Drain">Set while the events of the former plan are delivered.</param>
 /// <param name="TokenOffset">Is added to all sequence tokens, so that those of a stream keep growing when it gets another queue.</param>
+/// <param name="Sets">The sets of silos that read the queues; null until a silo has stored its own.</param>
 internal sealed record StreamLayout(
     QueuePlan Plan,
     Subscriber[] Subscribers,
     int[] Strays,
     QueueChange? Change,
     QueueDrain? Drain,
-    long TokenOffset = 0
+    long TokenOffset = 0,
+    SiloSets? Sets = null
 )
 {
     /// <inheritdoc cref="Layout.Unknown"/>
@@ -26,6 +28,14 @@ internal sealed record StreamLayout(
     /// <summary>Number of the queues that are read, without the strays.</summary>
     [JsonIgnore]
     public int ReadQueues => Drain?.Queues ?? Plan.Queues;
+
+    /// <inheritdoc cref="SiloSets.Clusters"/>
+    [JsonIgnore]
+    public string[] Clusters => Sets?.Clusters ?? [];
+
+    /// <summary>Whether several sets of silos read the queues.</summary>
+    [JsonIgnore]
+    public bool IsShared => Clusters.Length > 1;
 
     public static StreamLayout Of(QueuePlan plan) => new(plan, Subscribers: [], Strays: [], Change: null, Drain: null);
 
@@ -47,6 +57,10 @@ internal sealed record StreamLayout(
         : Drain.Ends.GetValueOrDefault(queue);
 }
 
+/// <param name="Clusters">The <c>ClusterId</c> of each set, oldest first. Each set gets an event after the one before it.</param>
+/// <param name="Version">Version of the layout before the last change of the list; 0 for the first list.</param>
+internal sealed record SiloSets(string[] Clusters, long Version);
+
 /// <param name="Queues">Number of the queues.</param>
 /// <param name="RelaysOutboxEvents">Whether the events of an outbox are first saved beside their state.</param>
 internal sealed record QueuePlan(int Queues, bool RelaysOutboxEvents)
@@ -64,15 +78,14 @@ internal sealed record QueueChange(QueuePlan Next, long Version);
 internal sealed record QueueDrain(int Queues, IReadOnlyDictionary<int, long> Ends, long Version);
 
 /// <summary>An implicit subscription.</summary>
-/// <param name="Class">The grain type.</param>
+/// <param name="Class">The grain type, or another of the <see cref="SubscriberNames"/>.</param>
 /// <param name="Pattern">Selects the namespaces of its streams, in Orleans' form.</param>
 /// <param name="IsRemoved">Whether an operator has said that the class will not return.</param>
 internal sealed record Subscriber(string Class, string Pattern, bool IsRemoved = false)
 {
-    private const char Any = '*';
-
     /// <summary>Stands for any class with the pattern. Version 0.5.0 has stored only the patterns.</summary>
-    public static Subscriber OfAnyClass(string pattern) => new(Any + pattern, pattern);
+    public static Subscriber OfAnyClass(string pattern) => new(SubscriberNames.OfAnyClass(pattern), pattern);
 
-    public static bool IsAnyClass(string name) => name.StartsWith(Any);
+    /// <summary>The same subscription under a name of its own, for a class that has other patterns in another set of silos.</summary>
+    public Subscriber AsVariant() => new(SubscriberNames.OfVariant(Class, Pattern), Pattern);
 }

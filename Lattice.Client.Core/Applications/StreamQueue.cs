@@ -48,7 +48,7 @@ internal sealed class StreamQueue
     /// <summary>Prefix of the events. Their keys are not in the order of their numbers.</summary>
     public byte[] Events { get; }
 
-    /// <summary>Prefix of the records that say up to which number a class has its events, if it is behind the others.</summary>
+    /// <summary>Prefix of the records that say up to which number a subscriber has its events, if it can be behind the others.</summary>
     public byte[] Cursors { get; }
 
     /// <summary>Prefix of the events that could not be delivered.</summary>

@@ -30,7 +30,8 @@ public static class LatticeStreamExtensions
         var streams = new SiloPersistentStreamConfigurator(name, change => change(silo.Services), LatticeStreamAdapter.Create);
         configureStreams?.Invoke(streams);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => new OutboxRelayStop(name, services));
-        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, DeliveryErrorFilter>());
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, DeliveryFilter>());
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, SubscriptionFilter>());
         if (silo.Services.AddDataProvider<LatticeStreamOptions>(name))
         {
             silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>

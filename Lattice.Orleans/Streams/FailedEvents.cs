@@ -21,7 +21,13 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
     private byte[] _examined = queue.Unreadable;
 
     /// <summary>Moves an event, unless it has expired or another reader has moved it.</summary>
-    public async Task MoveAsync(ILatticeClient lattice, ReadEvent failed)
+    /// <param name="lattice">The client.</param>
+    /// <param name="failed">The event.</param>
+    /// <param name="isKept">Whether it also stays in its place, for the subscribers of another set of silos.</param>
+    /// <param name="mayRepeat">
+    /// Whether it may go to the end of the queue. Only the first set does that, or each attempt of one set would cause more in the others.
+    /// </param>
+    public async Task MoveAsync(ILatticeClient lattice, ReadEvent failed, bool isKept, bool mayRepeat)
     {
         (byte[] key, byte[] counter) = (queue.KeyOf(failed.Number), queue.AttemptsOf(failed.Number));
         if (await lattice.GetAsync(key).ConfigureAwait(false) is not { } record || record.Revision != failed.Revision)
@@ -30,18 +36,14 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         }
 
         long attempts = StreamQueue.NumberOf(await lattice.GetAsync(counter).ConfigureAwait(false)) + 1;
-        if (failed.IsUnreadable || attempts >= options.MaxDeliveryAttempts)
+        Operation[] removal = isKept ? [Operation.Delete(counter)] : [Operation.Delete(key), Operation.Delete(counter)];
+        if (failed.IsUnreadable || !mayRepeat || attempts >= options.MaxDeliveryAttempts)
         {
             byte[] letter = queue.DeadLetterOf(failed.Token, failed.IsUnreadable);
             DeliveryError error = failed.Error ?? new DeliveryError(time.GetUtcNow(), failed.Stream.ToString(), null, null);
             var bury = new Command(
                 [Condition.HasRevision(key, record.Revision)],
-                [
-                    Operation.Put(letter, record.Value),
-                    Operation.Put(queue.ErrorOf(letter), error.Encode()),
-                    Operation.Delete(key),
-                    Operation.Delete(counter),
-                ]
+                [Operation.Put(letter, record.Value), Operation.Put(queue.ErrorOf(letter), error.Encode()), .. removal]
             );
             if ((await lattice.ExecuteAsync(bury).ConfigureAwait(false)).Status == CommandStatus.Done && !failed.IsUnreadable)
             {
@@ -57,7 +59,7 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
             [
                 Operation.Put(queue.KeyOf(next), record.Value, TimeLeftOf(record)),
                 Operation.Put(queue.AttemptsOf(next), StreamQueue.EncodeNumber(attempts), AttemptsTimeToLive),
-                Operation.Delete(counter),
+                .. removal,
             ];
     }
 

@@ -9,11 +9,15 @@ namespace Lattice.Orleans.Streams;
 /// Compares the implicit subscribers in the layout with those of the running silos. Orleans knows only the latter. While the last silo with
 /// a class restarts, it would count the events of that class as delivered.
 /// </summary>
-/// <param name="bindings">Has the classes of the running silos; null if the provider serves no implicit subscriptions.</param>
+/// <param name="bindings">Has the classes of this set's running silos.</param>
+/// <param name="areServed">Whether the provider serves implicit subscriptions.</param>
+/// <param name="cluster">The <c>ClusterId</c> of this set.</param>
 /// <param name="predicates">Turn patterns into predicates.</param>
 /// <param name="logger">Logs patterns that cannot be used.</param>
 internal sealed partial class ImplicitSubscribers(
-    GrainBindingsResolver? bindings,
+    GrainBindingsResolver bindings,
+    bool areServed,
+    string cluster,
     IEnumerable<IStreamNamespacePredicateProvider> predicates,
     ILogger logger
 )
@@ -26,26 +30,23 @@ internal sealed partial class ImplicitSubscribers(
     private (Subscriber[] Running, Subscriber[] Others, SubscriberView View)? _current;
     private SubscriberView? _oldestInUse;
 
-    /// <summary>Returns the same object for as long as no class comes or goes.</summary>
+    /// <summary>Returns the same object for as long as no class and no set of silos comes or goes.</summary>
     public SubscriberView ViewOf(StreamLayout layout)
     {
         lock (_gate)
         {
             Subscriber[] running = FindRunning();
-            Subscriber[] others = bindings is null ? [] : FindOthers(layout, running);
+            Subscriber[] others = Array.FindAll(FindOthers(layout, running), other => areServed || other.IsRemoved);
+            var place = new SetPlace(layout, cluster);
             if (
-                _current is not var (wereRunning, wereOthers, _)
+                _current is not var (wereRunning, wereOthers, view)
                 || !wereRunning.SequenceEqual(running)
                 || !wereOthers.SequenceEqual(others)
+                || !view.Place.IsSameAs(place)
+                || view.Classes.IsOutdated
             )
             {
-                IEnumerable<Subscriber> present = running.Concat(running.Select(known => Subscriber.OfAnyClass(known.Pattern)));
-                var view = new SubscriberView(
-                    Compile(present),
-                    Compile(others.Where(other => !other.IsRemoved)),
-                    [.. others.Where(other => other.IsRemoved).Select(other => other.Class)]
-                );
-                _current = (running, others, view);
+                _current = (running, others, CreateView(running, others, place));
             }
 
             return _current!.Value.View;
@@ -86,15 +87,30 @@ internal sealed partial class ImplicitSubscribers(
         lock (_gate)
         {
             Subscriber[] running = FindRunning();
-            Subscriber[] all = [.. running, .. FindOthers(layout, running)];
+            Subscriber[] others = FindOthers(layout, running);
+            Subscriber[] all = new SetPlace(layout, cluster).IsFirst ? [.. running, .. others] : AddTo(layout.Subscribers, running);
             return all.ToHashSet().SetEquals(layout.Subscribers) ? layout : layout with { Subscribers = all };
         }
     }
 
+    /// <summary>A later set replaces nothing. If its class has another pattern in the layout, the first set keeps events for a variant.</summary>
+    private static Subscriber[] AddTo(Subscriber[] recorded, Subscriber[] running)
+    {
+        Subscriber[] added =
+        [
+            .. running
+                .Except(recorded)
+                .Select(seen => Array.Exists(recorded, known => known.Class == seen.Class && !known.IsRemoved) ? seen.AsVariant() : seen)
+                .Except(recorded),
+        ];
+        return [.. recorded.Where(known => !Array.Exists(added, seen => seen.Class == known.Class)), .. added];
+    }
+
+    private static IEnumerable<Subscriber> UnderAllNames(Subscriber running) =>
+        [running, running.AsVariant(), Subscriber.OfAnyClass(running.Pattern)];
+
     private static bool IsAmong(Subscriber recorded, Subscriber[] running) =>
-        Array.Exists(running, known =>
-            Subscriber.IsAnyClass(recorded.Class) ? known.Pattern == recorded.Pattern : known.Class == recorded.Class
-        );
+        running.SelectMany(UnderAllNames).Any(known => known.Class == recorded.Class);
 
     private static IEnumerable<Subscriber> SubscriptionsOf(GrainBindings grain) =>
         from binding in grain.Bindings
@@ -106,12 +122,26 @@ internal sealed partial class ImplicitSubscribers(
     {
         _unrecorded.RemoveAll(seen => IsAmong(seen, layout.Subscribers) || IsAmong(seen, running));
         _unrecorded.AddRange(running.Where(seen => !IsAmong(seen, layout.Subscribers)));
-        return [.. layout.Subscribers.Concat(_unrecorded).Where(known => !IsAmong(known, running))];
+        return [.. layout.Subscribers.Concat(_unrecorded).Where(known => !IsAmong(known, running) && !HasReturned(known))];
     }
+
+    /// <summary>The layout has a class of explicit subscribers only after an operator has given it up.</summary>
+    private bool HasReturned(Subscriber recorded) =>
+        SubscriberNames.IsExplicit(recorded.Class)
+        && new RunningClasses(bindings).HasNow(GrainType.Create(SubscriberNames.ClassOf(recorded.Class)));
+
+    private SubscriberView CreateView(Subscriber[] running, Subscriber[] others, SetPlace place) =>
+        new(
+            Compile(running.SelectMany(UnderAllNames)),
+            Compile(others.Where(other => !other.IsRemoved)),
+            [.. others.Where(other => other.IsRemoved).Select(other => other.Class)],
+            new RunningClasses(bindings),
+            place
+        );
 
     private Subscriber[] FindRunning()
     {
-        if (bindings is null)
+        if (!areServed)
         {
             return [];
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -9,6 +10,7 @@ using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;
+using Orleans.Serialization.Session;
 using Orleans.Streams;
 
 namespace Lattice.Orleans.Streams;
@@ -22,13 +24,17 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
     private readonly ConcurrentDictionary<int, OutboxRelay> _relays = new();
     private readonly ConcurrentDictionary<QueueId, SimpleQueueCache> _caches = new();
     private readonly CancellationTokenSource _stopped = new();
+    private readonly IServiceProvider _services;
     private readonly ILoggerFactory _loggers;
+    private readonly string _cluster;
 
     // Only silos read queues.
     private readonly Lazy<ImplicitSubscribers> _subscribers;
 
     private LatticeStreamAdapter(IServiceProvider services, string name)
     {
+        _services = services;
+        _cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
         _loggers = services.GetRequiredService<ILoggerFactory>();
         Serializer = services.GetRequiredService<Serializer<StreamEvents>>();
         Layout = new QueueLayout(
@@ -59,6 +65,8 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
 
     public Serializer<StreamEvents> Serializer { get; }
 
+    public SerializerSessionPool Sessions => _services.GetRequiredService<SerializerSessionPool>();
+
     public QueueLayout Layout { get; }
 
     public QueueRouter Router { get; }
@@ -83,9 +91,13 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             throw new ArgumentException("Events cannot have a sequence token: the queue numbers them.", nameof(token));
         }
 
-        ReadOnlyMemory<byte> value = Encode(streamId, events, requestContext);
-        return Router.RouteAsync(plan => WriterOf(streamId, plan).AppendAsync([value]), CancellationToken.None);
+        return AppendAsync(streamId, Encode(streamId, events, requestContext));
     }
+
+    public Task PublishAsync(StreamId stream, SubscriptionChange change) =>
+        AppendAsync(stream, new StreamEvents { StreamId = stream, Change = change }.Encode(Serializer, Layout.Time.GetUtcNow()));
+
+    public SetPlace PlaceIn(StreamLayout layout) => new(layout, _cluster);
 
     public StreamQueueWriter WriterOf(StreamId stream, QueuePlan plan) =>
         _writers.GetOrAdd(
@@ -106,14 +118,14 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
     }
 
     public ReadOnlyMemory<byte> Encode<T>(StreamId stream, IEnumerable<T> events, Dictionary<string, object>? requestContext) =>
-        new StreamEvents(services: null)
+        new StreamEvents
         {
             StreamId = stream,
             Events = [.. events.Cast<object>()],
             RequestContext = requestContext,
         }.Encode(Serializer, Layout.Time.GetUtcNow());
 
-    /// <inheritdoc/>
+    /// <summary>Orleans calls this in the context of the queue's agent.</summary>
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId)
     {
         OutboxRelay relay = RelayOf((int)queueId.GetNumericId());
@@ -121,6 +133,7 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             queueId,
             relay.Queue,
             _caches[queueId],
+            _services.GetRequiredService<IGrainContextAccessor>().GrainContext,
             this,
             new OutboxSweep(relay, _loggers.CreateLogger<OutboxRelay>(), _stopped.Token),
             new QueueLimits(relay.Queue, Layout.Options, Layout.Time, _loggers.CreateLogger<QueueLimits>(), _stopped.Token),
@@ -162,11 +175,16 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
         Layout.Dispose();
     }
 
+    private Task<CommandResult> AppendAsync(StreamId stream, ReadOnlyMemory<byte> value) =>
+        Router.RouteAsync(plan => WriterOf(stream, plan).AppendAsync([value]), CancellationToken.None);
+
     private ImplicitSubscribers CreateSubscribers(IServiceProvider services)
     {
         StreamPubSubType kind = services.GetRequiredService<IOptionsMonitor<StreamPubSubOptions>>().Get(Name).PubSubType;
         return new ImplicitSubscribers(
-            kind == StreamPubSubType.ExplicitGrainBasedOnly ? null : services.GetRequiredService<GrainBindingsResolver>(),
+            services.GetRequiredService<GrainBindingsResolver>(),
+            areServed: kind != StreamPubSubType.ExplicitGrainBasedOnly,
+            _cluster,
             services.GetServices<IStreamNamespacePredicateProvider>(),
             _loggers.CreateLogger<ImplicitSubscribers>()
         );

@@ -23,7 +23,7 @@ internal sealed partial class QueueChanges(QueueLayout layout, bool isFixed, ILo
 
     /// <param name="before">The layout as it was read before the silos.</param>
     /// <param name="silos">For each live silo its announcement; null if it has none.</param>
-    /// <param name="absent">The subscriber classes that no running silo has.</param>
+    /// <param name="absent">The subscriber classes that no running silo has, and the later sets of silos.</param>
     /// <param name="cancellation">Ends the step.</param>
     public async Task StepAsync(StreamLayout before, SiloAnnouncement?[] silos, string[] absent, CancellationToken cancellation)
     {
@@ -85,7 +85,7 @@ internal sealed partial class QueueChanges(QueueLayout layout, bool isFixed, ILo
         LogProposed(layout.Provider, layout.Wanted);
         return layout.UpdateAsync(
             (streams, version) =>
-                streams is { Change: null, Drain: null } ? streams with { Change = new(layout.Wanted, version) } : streams,
+                streams is { Change: null, Drain: null, IsShared: false } ? streams with { Change = new(layout.Wanted, version) } : streams,
             cancellation
         );
     }
@@ -183,8 +183,8 @@ internal sealed partial class QueueChanges(QueueLayout layout, bool isFixed, ILo
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The stream provider '{Provider}' changes to {Plan} only when these subscriber classes run and have all their events: "
-            + "{Subscribers}. For a class that was removed or renamed, run 'lattice applications forget-subscriber'"
+        Message = "The stream provider '{Provider}' changes to {Plan} only when one set of silos runs, and it has given all their events to "
+            + "these subscribers: {Subscribers}. For a class that was removed or renamed, run 'lattice applications forget-subscriber'"
     )]
     private partial void LogWaiting(string provider, QueuePlan plan, string subscribers);
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Streams;
@@ -10,14 +11,21 @@ namespace Lattice.Orleans.Streams;
 /// <param name="IsUnreadable">Whether it could not be decoded, and so was not passed to Orleans.</param>
 internal sealed record ReadEvent(long Number, long Token, ulong Revision, int Bytes, bool IsUnreadable = false)
 {
+    private ImmutableHashSet<string> _missed = [];
+
     public StreamId Stream { get; init; }
 
-    /// <summary>The events while they are in Orleans' cache.</summary>
-    public StreamEvents? Offered { get; set; }
+    /// <summary>The <see cref="SubscriberNames"/> of those that get it, because all others have it already; null: all subscribers.</summary>
+    public string[]? Recipients { get; init; }
 
-    /// <summary>Why it has failed; null: unknown.</summary>
-    public DeliveryError? Error { get; init; }
+    /// <summary>Why its last delivery has failed; null: unknown.</summary>
+    public DeliveryError? Error { get; set; }
 
-    /// <summary>Whether it was kept for a subscriber class after the others had received it.</summary>
-    public bool IsReplayed { get; init; }
+    /// <summary>The explicit subscribers that were skipped, because this set of silos lacks their classes.</summary>
+    public ImmutableHashSet<string> Missed => _missed;
+
+    /// <summary>Whether it was kept for a subscriber after others had received it.</summary>
+    public bool IsReplayed => Recipients is not null;
+
+    public void NoteMissed(string subscriber) => ImmutableInterlocked.Update(ref _missed, missed => missed.Add(subscriber));
 }

@@ -1,8 +1,10 @@
 using System.Buffers;
 using Lattice.Client.Core.Applications;
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;
+using Orleans.Serialization.Buffers;
+using Orleans.Serialization.Codecs;
+using Orleans.Serialization.Session;
 using Orleans.Streams;
 
 namespace Lattice.Orleans.Streams;
@@ -13,14 +15,7 @@ namespace Lattice.Orleans.Streams;
 internal sealed class StreamEvents : IBatchContainer
 {
     [NonSerialized]
-    private readonly IServiceProvider? _services;
-
-    [NonSerialized]
-    private DeliveryError? _error;
-
-    /// <param name="services">Services of the process that has deserialized the events.</param>
-    [GeneratedActivatorConstructor]
-    public StreamEvents(IServiceProvider? services) => _services = services;
+    private (QueueAgent Agent, ReadEvent Read)? _offer;
 
     [Id(0)]
     public StreamId StreamId { get; init; }
@@ -35,23 +30,16 @@ internal sealed class StreamEvents : IBatchContainer
     [Id(3)]
     public long Number { get; set; }
 
-    /// <summary>The grain types that get the events, because all others have them already; null: all subscribers. Not stored.</summary>
-    [Id(4)]
-    public string[]? OnlyFor { get; set; }
+    /// <summary>Set in a record without events. Version 0.6.0 sends another member with the id 4.</summary>
+    [Id(5)]
+    public SubscriptionChange? Change { get; init; }
 
-    /// <summary>Why the last delivery has failed. Only the silo that reads the queue knows it.</summary>
-    public DeliveryError? Error
+    /// <summary>Only the silo that reads the queue knows it.</summary>
+    public (QueueAgent Agent, ReadEvent Read)? Offer
     {
-        get => _error;
-        set => _error = value;
+        get => _offer;
+        set => _offer = value;
     }
-
-    /// <summary>Orleans asks for the events in the context of the subscriber, and for its filters in that of the queue's agent.</summary>
-    private bool IsForCaller =>
-        OnlyFor is null
-        || _services?.GetService<IGrainContextAccessor>()?.GrainContext?.GrainId is not { } caller
-        || caller.IsSystemTarget()
-        || OnlyFor.Contains(caller.Type.ToString());
 
     /// <summary>Encodes the events: one byte for the format, what Orleans' serializer writes, and the <see cref="EventTime"/>.</summary>
     public ReadOnlyMemory<byte> Encode(Serializer<StreamEvents> serializer, DateTimeOffset published)
@@ -74,6 +62,15 @@ internal sealed class StreamEvents : IBatchContainer
         return events;
     }
 
+    /// <summary>Decodes only the first member of a record, which needs no type of the application.</summary>
+    public static StreamId StreamOf(ReadOnlyMemory<byte> value, SerializerSessionPool sessions)
+    {
+        using SerializerSession session = sessions.GetSession();
+        var reader = Reader.Create(value[1..], session);
+        _ = reader.ReadFieldHeader();
+        return session.CodecProvider.GetCodec<StreamId>().ReadValue(ref reader, reader.ReadFieldHeader());
+    }
+
     /// <summary>Version of a record's format.</summary>
     public static int FormatOf(ReadOnlyMemory<byte> value) => value.IsEmpty ? 0 : value.Span[0];
 
@@ -82,9 +79,7 @@ internal sealed class StreamEvents : IBatchContainer
 
     /// <inheritdoc/>
     public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>() =>
-        IsForCaller
-            ? Events.OfType<T>().Select((item, i) => Tuple.Create<T, StreamSequenceToken>(item, new EventSequenceTokenV2(Number, i)))
-            : [];
+        Events.OfType<T>().Select((item, i) => Tuple.Create<T, StreamSequenceToken>(item, new EventSequenceTokenV2(Number, i)));
 
     /// <inheritdoc/>
     public bool ImportRequestContext()

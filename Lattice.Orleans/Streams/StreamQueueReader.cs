@@ -13,12 +13,14 @@ namespace Lattice.Orleans.Streams;
 /// begins with the first event that was not deleted.
 /// </summary>
 /// <remarks>
-/// A restore of the cluster gives the numbers of events to other ones. So the reader rewrites the record <c>delivered</c> after each read,
-/// and makes every write conditional on it. While that record is unchanged, all events that were read belong to the present history.
+/// A restore of the cluster gives the numbers of events to other ones. So the reader rewrites its position after each read, and makes
+/// every write conditional on it. While that record is unchanged, all events that were read belong to the present history. The position
+/// of the first set of silos is the record <c>delivered</c>, and that of a later set is its cursor (<see cref="SubscriberCursors"/>).
 /// </remarks>
 /// <param name="id">Orleans' id of the queue.</param>
 /// <param name="queue">Keys of the queue.</param>
 /// <param name="cache">Cache from which the silo delivers the events.</param>
+/// <param name="agent">Orleans' agent, which delivers them.</param>
 /// <param name="streams">The provider.</param>
 /// <param name="sweep">Finds the events that have not reached the queue.</param>
 /// <param name="limits">Holds the publishers back.</param>
@@ -28,6 +30,7 @@ internal partial class StreamQueueReader(
     QueueId id,
     StreamQueue queue,
     SimpleQueueCache cache,
+    IGrainContext agent,
     LatticeStreamAdapter streams,
     OutboxSweep sweep,
     QueueLimits limits,
@@ -57,10 +60,11 @@ internal partial class StreamQueueReader(
     private readonly FailedEvents _failures = new(queue, streams.Layout.Options, streams.Layout.Time, logger);
     private readonly QueueGaps _gaps = new(queue);
     private SubscriberCursors? _cursors;
+    private QueueAgent? _agent;
     private long _lastRead = -1;
     private long _base;
 
-    // The record 'delivered', as this reader last saw it.
+    // The position, as this reader last saw it.
     private LatticeRecord? _stored;
     private long? _polledLeader;
     private int _cachedBytes;
@@ -74,11 +78,15 @@ internal partial class StreamQueueReader(
     private SubscriberCursors Cursors =>
         _cursors ??= new SubscriberCursors(queue, streams.Subscribers.ViewForReader(streams.Layout.Current), logger);
 
+    private QueueAgent Agent => _agent ??= new QueueAgent(agent, Cursors.View, streams.Layout);
+
+    private SetPlace Place => Cursors.View.Place;
+
     /// <summary>
-    /// Once a subscriber class has come or gone, it is unknown which classes Orleans has given the events in the cache. The reader then
+    /// Once a subscriber class or a set has come or gone, it is unknown which subscribers have the events in the cache. The reader then
     /// does nothing more, and <see cref="StreamUpkeep"/> replaces it.
     /// </summary>
-    private bool HasPresentSubscribers => Cursors.View == streams.Subscribers.ViewOf(streams.Layout.Current);
+    private bool HasPresentSubscribers => Cursors.View == streams.Subscribers.ViewOf(streams.Layout.Current) && Place.IsListed;
 
     /// <summary>Does nothing: the first read finds out where to begin.</summary>
     public Task Initialize(TimeSpan timeout) => Task.CompletedTask;
@@ -88,7 +96,9 @@ internal partial class StreamQueueReader(
     {
         try
         {
-            return await ReadAsync(maxCount, cancellationToken).ConfigureAwait(false);
+            List<IBatchContainer> read = await ReadAsync(maxCount, cancellationToken).ConfigureAwait(true);
+            await (_agent?.PrepareAsync() ?? Task.CompletedTask).ConfigureAwait(true);
+            return read;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -141,6 +151,11 @@ internal partial class StreamQueueReader(
         long last = await FindLastAsync(lattice, cancellation).ConfigureAwait(false);
         StreamLayout layout = streams.Layout.Current;
         last = streams.Mapper.IsRead(id, layout) ? Math.Min(last, layout.LimitOf(queue.Number)) : 0;
+        if (!Place.IsAlone && _lastRead < last)
+        {
+            last = await FollowOtherSetsAsync(lattice, last).ConfigureAwait(false);
+        }
+
         await SettleAsync(lattice).ConfigureAwait(false);
         List<IBatchContainer> read = [];
         while (
@@ -174,9 +189,9 @@ internal partial class StreamQueueReader(
                 _lastRead++;
 
                 // Null: expired, or delivered by the previous owner.
-                if (record is not null && DecodeOrSetAside(record) is { } events)
+                if (record is not null)
                 {
-                    Offer(events, record, read);
+                    Offer(record, read);
                 }
             }
 
@@ -190,26 +205,46 @@ internal partial class StreamQueueReader(
         return read;
     }
 
-    /// <summary>Passes the event that was just read to Orleans, unless all running subscribers have it already.</summary>
-    private void Offer(StreamEvents events, LatticeRecord record, List<IBatchContainer> offered)
+    /// <summary>Passes the event that was just read to Orleans, unless all subscribers of this set have it already.</summary>
+    private void Offer(LatticeRecord record, List<IBatchContainer> offered)
     {
-        var read = new ReadEvent(_lastRead, events.Number, record.Revision, record.Value.Length)
+        long token = _lastRead + _base + streams.Layout.Current.TokenOffset;
+        StreamEvents events;
+        try
         {
-            Stream = events.StreamId,
-            IsReplayed = _lastRead <= StreamQueue.NumberOf(_stored),
-        };
-        string[]? recipients = read.IsReplayed ? Cursors.RecipientsOf(read.Number, read.Stream) : null;
-        if (recipients is [])
+            events = StreamEvents.Decode(record.Value, token, streams.Serializer);
+        }
+        catch (Exception e)
+        {
+            SetAside(Describe(record, token, StreamOfUnreadable(record)) with { IsUnreadable = true }, e);
+            return;
+        }
+
+        // When a set is left alone, its agents read the stored subscriptions again.
+        if (events.Change is { } change && !Place.IsAlone)
+        {
+            Agent.Add(events.StreamId, change);
+        }
+
+        ReadEvent read = Describe(record, token, events.StreamId);
+        if (events.Change is not null || read.Recipients is [])
         {
             NoteDelivered(read);
             return;
         }
 
-        events.OnlyFor = recipients?.Any(Subscriber.IsAnyClass) == true ? null : recipients;
-        offered.Add(read.Offered = events);
+        events.Offer = (Agent, read);
+        offered.Add(events);
         _cached.Enqueue(read);
         _cachedBytes += read.Bytes;
     }
+
+    private ReadEvent Describe(LatticeRecord record, long token, StreamId stream) =>
+        new(_lastRead, token, record.Revision, record.Value.Length)
+        {
+            Stream = stream,
+            Recipients = Cursors.RecipientsOf(_lastRead, stream, StreamQueue.NumberOf(_stored)),
+        };
 
     private void NoteDelivered(ReadEvent read)
     {
@@ -223,14 +258,14 @@ internal partial class StreamQueueReader(
     private void ReportMissing(LatticeRecord?[] records)
     {
         int delivered = (int)Math.Clamp(StreamQueue.NumberOf(_stored) - _lastRead, 0, records.Length);
-        if (Array.IndexOf(records, null, delivered) is >= 0 and var first)
+        if (Place.IsFirst && Array.IndexOf(records, null, delivered) is >= 0 and var first)
         {
             LogMissing(queue.Name, _lastRead + first + 1);
         }
     }
 
     /// <summary>
-    /// Returns the number of the last event. Mostly the nearest replica answers from its memory, so polling an idle queue is cheap.
+    /// Returns the number of the last event for this set. Mostly the nearest replica answers from its memory, so polling is cheap.
     /// </summary>
     private async Task<long> FindLastAsync(ILatticeClient lattice, CancellationToken cancellation)
     {
@@ -238,28 +273,56 @@ internal partial class StreamQueueReader(
         if (asksLeader)
         {
             await SynchronizeAsync(lattice).ConfigureAwait(false);
-            await _failures.RedeliverReadableAsync(lattice, CanRead, cancellation).ConfigureAwait(false);
-            sweep.StartIfDue(lattice);
-            expiry.StartIfDue(lattice);
-            limits.StartIfDue(lattice, Cursors.HasAny);
+            await LookAfterQueueAsync(lattice, cancellation).ConfigureAwait(false);
             _polledLeader = Time.GetTimestamp();
         }
 
         ReadConsistency consistency = asksLeader ? ReadConsistency.Linearizable : ReadConsistency.Local;
-        return StreamQueue.NumberOf(await lattice.GetAsync(queue.Last, consistency, cancellation).ConfigureAwait(false));
+        return StreamQueue.NumberOf(await lattice.GetAsync(Cursors.End, consistency, cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Finds out where to continue, if another reader or a restore has changed the record <c>delivered</c>.</summary>
+    private async Task LookAfterQueueAsync(ILatticeClient lattice, CancellationToken cancellation)
+    {
+        // Another set might set the event aside again, and so on without end.
+        if (Place.IsAlone)
+        {
+            await _failures.RedeliverReadableAsync(lattice, CanRead, cancellation).ConfigureAwait(false);
+        }
+
+        if (Place.IsFirst)
+        {
+            sweep.StartIfDue(lattice);
+            expiry.StartIfDue(lattice);
+            limits.StartIfDue(lattice, Cursors.HasAny);
+        }
+    }
+
+    /// <summary>
+    /// Other sets change cursors without this reader's position. The cursors are read after the end, so none is missing for its events.
+    /// </summary>
+    /// <returns>The number of the last event that may be read now.</returns>
+    private async Task<long> FollowOtherSetsAsync(ILatticeClient lattice, long end)
+    {
+        await Cursors.ReloadAsync(lattice, _lastRead).ConfigureAwait(false);
+        if (Cursors.NeedsRestart)
+        {
+            await SynchronizeAsync(lattice).ConfigureAwait(false);
+        }
+
+        return Cursors.LimitTo(end);
+    }
+
+    /// <summary>Finds out where to continue, if another reader or a restore has changed the position or a cursor.</summary>
     private async Task SynchronizeAsync(ILatticeClient lattice)
     {
-        LatticeRecord? stored = await lattice.GetAsync(queue.Delivered).ConfigureAwait(false);
-        if (_lastRead >= 0 && stored?.Revision == _stored?.Revision)
+        LatticeRecord? stored = await Cursors.ReadPositionAsync(lattice).ConfigureAwait(false);
+        if (_lastRead >= 0 && stored?.Revision == _stored?.Revision && !Cursors.NeedsRestart)
         {
             return;
         }
 
         long delivered = StreamQueue.NumberOf(stored);
-        await Cursors.ReloadAsync(lattice).ConfigureAwait(false);
+        await Cursors.ReloadAsync(lattice, _lastRead).ConfigureAwait(false);
         if (
             !Cursors.NeedsRestart
             && delivered >= StreamQueue.NumberOf(_stored)
@@ -295,17 +358,17 @@ internal partial class StreamQueueReader(
     private async Task<bool> ConfirmAsync(ILatticeClient lattice, long number, LatticeRecord? record)
     {
         Condition isKept = StreamQueue.IsUnchanged(queue.KeyOf(number), record);
-        CommandResult? result = await StoreAsync(lattice, 0, [isKept], [Operation.Get(queue.Last)]).ConfigureAwait(false);
+        CommandResult? result = await StoreAsync(lattice, 0, [isKept], [Operation.Get(Cursors.End)]).ConfigureAwait(false);
         return StreamQueue.NumberOf(result?.Records[0]) >= number;
     }
 
-    /// <summary>Executes a command that also writes the record <c>delivered</c>, which never decreases. Null: a condition failed.</summary>
+    /// <summary>Executes a command that also writes the position, which never decreases. Null: a condition failed.</summary>
     private async Task<CommandResult?> StoreAsync(ILatticeClient lattice, long delivered, Condition[] conditions, Operation[] operations)
     {
         byte[] value = StreamQueue.EncodeNumber(Math.Max(delivered, StreamQueue.NumberOf(_stored)));
         var command = new Command(
-            [StreamQueue.IsUnchanged(queue.Delivered, _stored), .. conditions],
-            [.. operations, Operation.Put(queue.Delivered, value)]
+            [StreamQueue.IsUnchanged(Cursors.Position, _stored), .. conditions],
+            [.. operations, Operation.Put(Cursors.Position, value)]
         );
         CommandResult result = await lattice.ExecuteAsync(command).ConfigureAwait(false);
         if (result.Status != CommandStatus.Done)
@@ -331,21 +394,32 @@ internal partial class StreamQueueReader(
         }
     }
 
-    private StreamEvents? DecodeOrSetAside(LatticeRecord record)
+    private StreamId StreamOfUnreadable(LatticeRecord record)
     {
-        long token = _lastRead + _base + streams.Layout.Current.TokenOffset;
         try
         {
-            return StreamEvents.Decode(record.Value, token, streams.Serializer);
+            return StreamEvents.StreamOf(record.Value, streams.Sessions);
         }
-        catch (Exception e)
+        catch (Exception)
         {
-            // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
-            LogUnreadable(_lastRead, queue.Name, e);
-            var unreadable = new ReadEvent(_lastRead, token, record.Revision, record.Value.Length, IsUnreadable: true);
-            _failed.Enqueue(unreadable with { Error = DeliveryError.Of(e, Time.GetUtcNow(), stream: null, subscriber: null) });
-            return null;
+            // The caller logs why the record cannot be read.
+            return StreamId.Create(ns: "", key: "unknown");
         }
+    }
+
+    /// <summary>An unreadable event must not block the queue. It is no loss if an earlier set has given it to all classes.</summary>
+    private void SetAside(ReadEvent unreadable, Exception reason)
+    {
+        if (unreadable.Recipients?.All(SubscriberNames.IsSet) == true)
+        {
+            NoteDelivered(unreadable);
+            return;
+        }
+
+        // Failed events are moved before the position passes them.
+        LogUnreadable(_lastRead, queue.Name, reason);
+        unreadable.Error = DeliveryError.Of(reason, Time.GetUtcNow(), stream: null, subscriber: null);
+        _failed.Enqueue(unreadable);
     }
 
     private void Drop(IList<IBatchContainer> delivered)
@@ -354,8 +428,6 @@ internal partial class StreamQueueReader(
         while (_cached.Count > cache.Size)
         {
             ReadEvent dropped = _cached.Dequeue();
-            DeliveryError? error = dropped.Offered!.Error;
-            dropped.Offered = null;
             _cachedBytes -= dropped.Bytes;
             if (tokens.Contains(dropped.Token))
             {
@@ -363,7 +435,7 @@ internal partial class StreamQueueReader(
             }
             else
             {
-                _failed.Enqueue(dropped with { Error = error });
+                _failed.Enqueue(dropped);
             }
         }
     }
@@ -373,9 +445,17 @@ internal partial class StreamQueueReader(
     /// </summary>
     private async Task SettleAsync(ILatticeClient lattice)
     {
+        // A set that this copy of the layout lacks begins to work only after the lease. So it needs none of the events that were read.
+        await streams.Layout.GetAsync(SetMembership.Lease, CancellationToken.None).ConfigureAwait(false);
+        if (!HasPresentSubscribers)
+        {
+            return;
+        }
+
         while (_failed.TryPeek(out ReadEvent? failed))
         {
-            await _failures.MoveAsync(lattice, failed).ConfigureAwait(false);
+            bool isKept = !Place.IsAlone && Cursors.Keeps(failed);
+            await _failures.MoveAsync(lattice, failed, isKept, mayRepeat: Place.IsFirst).ConfigureAwait(false);
             _failed.Dequeue();
         }
 
@@ -383,7 +463,7 @@ internal partial class StreamQueueReader(
         var cursors = Cursors.ChangesAt(first, StreamQueue.NumberOf(_stored));
         while (first > StreamQueue.NumberOf(_stored) || _delivered.Count > 0 || cursors.Length > 0)
         {
-            // The record 'delivered' moves with the last command, when the cursors are stored and the events deleted.
+            // The position moves with the last command, when the cursors are stored and the events deleted.
             var written = cursors[..Math.Min(cursors.Length, MaxDeletes)];
             Operation[] deletes =
             [

@@ -2,6 +2,7 @@ using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
+using Lattice.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Providers;
@@ -21,6 +22,9 @@ internal sealed class StreamUpkeep : Upkeep
     // The announcement of a killed silo may have to expire first.
     private static readonly TimeSpan FixedQueuesTimeout = 1.5 * SiloAnnouncement.TimeToLive;
 
+    // A silo starts although the cluster is unavailable.
+    private static readonly TimeSpan FirstLookTimeout = TimeSpan.FromSeconds(5);
+
     private readonly LatticeStreamAdapter _streams;
     private readonly IServiceProvider _services;
     private readonly IClusterMembershipService _membership;
@@ -28,6 +32,7 @@ internal sealed class StreamUpkeep : Upkeep
     private readonly string _part;
     private readonly Announcer _announcer;
     private readonly QueueChanges _changes;
+    private readonly SetMembership _sets;
     private SiloAnnouncement _announcement;
     private long? _surveyedAt;
     private bool _hasStoppedAgents;
@@ -39,7 +44,8 @@ internal sealed class StreamUpkeep : Upkeep
         (_services, _part) = (services, AnnouncedSilo.PartOfStreams(provider));
         (_membership, _self) = (services.GetRequiredService<IClusterMembershipService>(), services.GetRequiredService<ILocalSiloDetails>());
         _announcer = new Announcer(_part, services);
-        _announcement = _announcer.Plain with { Wants = Layout.Wanted };
+        _announcement = _announcer.Plain with { Wants = Layout.Wanted, SharesQueues = true };
+        _sets = new SetMembership(Layout, _self.ClusterId, logger);
         _changes = new QueueChanges(Layout, _streams.Mapper.IsFixed, logger);
     }
 
@@ -48,6 +54,12 @@ internal sealed class StreamUpkeep : Upkeep
     public override void Participate(ISiloLifecycle observer)
     {
         base.Participate(observer);
+        if (_services.GetService<NodeInProcess>() is null)
+        {
+            observer.Subscribe(nameof(StreamUpkeep), ServiceLifecycleStage.RuntimeStorageServices, JoinOtherSetsAsync);
+            observer.Subscribe(nameof(StreamUpkeep), ServiceLifecycleStage.Active, IntroduceClassesAsync);
+        }
+
         if (_streams.Mapper.IsFixed)
         {
             observer.Subscribe(nameof(StreamUpkeep), Stage + 1, RequireOwnQueuesAsync);
@@ -65,11 +77,8 @@ internal sealed class StreamUpkeep : Upkeep
         await RestartOutdatedAgentsAsync(cancellation).ConfigureAwait(false);
         ILatticeClient lattice = await Layout.ConnectAsync().ConfigureAwait(false);
         await _announcer.AnnounceAsync(lattice, _announcement, cancellation).ConfigureAwait(false);
-        if (!ReferenceEquals(_streams.Subscribers.AddSeenTo(streams), streams))
-        {
-            await Layout.UpdateAsync((stored, _) => _streams.Subscribers.AddSeenTo(stored), cancellation).ConfigureAwait(false);
-        }
-
+        await _sets.UpdateAsync(cancellation).ConfigureAwait(false);
+        await AddClassesAsync(cancellation).ConfigureAwait(false);
         if (IsChanging(streams) || _surveyedAt is not { } at || Time.GetElapsedTime(at) > SurveyInterval)
         {
             _surveyedAt = Time.GetTimestamp();
@@ -83,6 +92,60 @@ internal sealed class StreamUpkeep : Upkeep
         await _announcer.WithdrawAsync(await Layout.ConnectAsync().ConfigureAwait(false), cancellation).ConfigureAwait(false);
 
     private static bool IsChanging(StreamLayout streams) => streams is not { Change: null, Drain: null };
+
+    /// <summary>Before a grain or a client of this set subscribes, the running sets have to keep events for it.</summary>
+    private async Task JoinOtherSetsAsync(CancellationToken cancellation)
+    {
+        AnnouncedSilo[] others = await TryReadOtherSetsAsync(cancellation).ConfigureAwait(false);
+        if (await _sets.RequireSharingAsync(others, cancellation).ConfigureAwait(false) is [])
+        {
+            return;
+        }
+
+        await _announcer
+            .AnnounceAsync(await Layout.ConnectAsync().ConfigureAwait(false), _announcement, cancellation)
+            .ConfigureAwait(false);
+        await Layout.GetAsync(TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        await _sets.UpdateAsync(cancellation).ConfigureAwait(false);
+        await Task.Delay(SetMembership.Lease, Time, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<AnnouncedSilo[]> TryReadOtherSetsAsync(CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(FirstLookTimeout, Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            return await _sets.ReadOthersAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is LatticeException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            // The first step logs the reason, and the set joins as soon as it can.
+            return [];
+        }
+    }
+
+    /// <summary>The first set keeps events only for the classes in the layout. Orleans knows those of this silo from this stage on.</summary>
+    private async Task IntroduceClassesAsync(CancellationToken cancellation)
+    {
+        if (Layout.Current.IsShared && await AddClassesAsync(cancellation).ConfigureAwait(false))
+        {
+            await Task.Delay(SetMembership.Lease, Time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns whether the layout has lacked a subscriber class of this set.</summary>
+    private async Task<bool> AddClassesAsync(CancellationToken cancellation)
+    {
+        StreamLayout streams = Layout.Current;
+        if (ReferenceEquals(_streams.Subscribers.AddSeenTo(streams), streams))
+        {
+            return false;
+        }
+
+        await Layout.UpdateAsync((stored, _) => _streams.Subscribers.AddSeenTo(stored), cancellation).ConfigureAwait(false);
+        return true;
+    }
 
     /// <summary>
     /// Orleans' agents ask for their queues only when silos come or go, and for the subscribers of a stream only before its first event.
@@ -114,6 +177,7 @@ internal sealed class StreamUpkeep : Upkeep
     private async Task CoordinateIfFirstAsync(ILatticeClient lattice, StreamLayout streams, CancellationToken cancellation)
     {
         AnnouncedSilo[] all = await new LayoutRecords(lattice, Layout.Service).ReadSilosAsync(cancellation).ConfigureAwait(false);
+        _sets.ReportUnsharing(all);
         AnnouncedSilo[] live = Array.FindAll(all, silo => silo.Part == _part && StatusOf(silo) != SiloStatus.Dead);
         if (live is not [var first, ..] || !Is(first, _self.SiloAddress))
         {
@@ -130,7 +194,7 @@ internal sealed class StreamUpkeep : Upkeep
             .CurrentSnapshot.Members.Values.Where(member => member.Status != SiloStatus.Dead)
             .Where(member => !Array.Exists(live, silo => Is(silo, member.SiloAddress)))
             .Select(_ => default(SiloAnnouncement));
-        string[] absent = [.. _streams.Subscribers.ViewOf(streams).Absent];
+        string[] absent = [.. _streams.Subscribers.ViewOf(streams).Absent.Union(streams.Clusters.Skip(1).Select(SubscriberNames.OfSet))];
         await _changes
             .StepAsync(streams, [.. live.Select(silo => silo.Announcement), .. silent], absent, cancellation)
             .ConfigureAwait(false);

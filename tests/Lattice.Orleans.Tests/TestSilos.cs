@@ -19,7 +19,8 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
         string service,
         Action<ISiloBuilder> silo,
         Action<IClientBuilder>? client = null,
-        short silos = 1
+        short silos = 1,
+        string? clusterId = null
     )
     {
         var builder = new TestClusterBuilder(silos);
@@ -28,7 +29,8 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
             false,
             false
         );
-        Setups[builder.Properties[Key] = builder.Options.ClusterId] = new Setup(lattice, silo, client);
+        builder.Options.ClusterId = clusterId ?? builder.Options.ClusterId;
+        Setups[builder.Properties[Key] = $"{Guid.NewGuid()}"] = new Setup(lattice, silo, client);
         TestCluster cluster = builder.AddSiloBuilderConfigurator<TestSilos>().AddClientBuilderConfigurator<TestSilos>().Build();
         await cluster.DeployAsync();
         return cluster;

@@ -96,6 +96,6 @@ public sealed class AbsentSubscriberTests
 
         await news.AssertReceivedInOrderAsync<BillingGrain>();
         await news.AwaitSettledAsync(keptEvents: 24);
-        Assert.Contains(news.Log.Entries, entry => entry.Contains("has the implicit subscriber 'mail'", StringComparison.Ordinal));
+        Assert.Contains(news.Log.Entries, entry => entry.Contains("has the subscriber 'mail'", StringComparison.Ordinal));
     }
 }

@@ -18,7 +18,13 @@ public sealed class ImplicitSubscribersTests
 
     public ImplicitSubscribersTests()
     {
-        _subscribers = new(new GrainBindingsResolver(_manifests), [new DefaultStreamNamespacePredicateProvider()], NullLogger.Instance);
+        _subscribers = new(
+            new GrainBindingsResolver(_manifests),
+            areServed: true,
+            "blue",
+            [new DefaultStreamNamespacePredicateProvider()],
+            NullLogger.Instance
+        );
         _manifests.Run("billing", "mail");
         _subscribers.ViewOf(WithoutClasses);
         _manifests.Run("billing");

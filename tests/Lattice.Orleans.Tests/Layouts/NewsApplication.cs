@@ -19,9 +19,20 @@ internal sealed record NewsVersion(int Queues, bool Relays = false, bool HasBill
 
     /// <summary>The clock of the providers.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Whether the provider serves explicit subscriptions. All silos of an application have the same value.</summary>
+    public bool HasPubSubStore { get; init; }
+
+    public bool HasArchive { get; init; } = true;
 }
 
-/// <summary>Silos with two subscriber classes and an index of logins, and a client whose <c>QueueCount</c> no silo has.</summary>
+/// <summary>An explicit subscriber of <see cref="NewsReader.Streams"/>.</summary>
+/// <param name="Class">Its grain class, or <see cref="IClusterClient"/>.</param>
+/// <param name="Name">Its key.</param>
+/// <param name="Before">For each stream, the last event that may have been published before the subscription.</param>
+internal sealed record NewsSubscription(Type Class, string Name, int[] Before);
+
+/// <summary>Sets of silos with subscriber classes and an index of logins. Each has a client whose <c>QueueCount</c> no silo has.</summary>
 internal sealed class NewsApplication : IAsyncDisposable
 {
     public const string Service = "news";
@@ -30,6 +41,7 @@ internal sealed class NewsApplication : IAsyncDisposable
     private const int QueuesOfClient = 13;
 
     private readonly int[] _acknowledged = new int[Streams];
+    private volatile TestCluster[] _sets = [];
     private NewsVersion _next = null!;
 
     public required ILatticeClient Lattice { get; init; }
@@ -38,16 +50,74 @@ internal sealed class NewsApplication : IAsyncDisposable
 
     public ConcurrentQueue<Delivery> Received { get; } = [];
 
-    public TestCluster Cluster { get; private set; } = null!;
+    /// <summary>The running sets of silos, oldest first.</summary>
+    public IReadOnlyList<TestCluster> Sets => _sets;
+
+    /// <summary>The newest set, which gets the traffic.</summary>
+    public TestCluster Cluster => _sets[^1];
 
     public LayoutRecords Records => new(Lattice, Service);
 
     public static async Task<NewsApplication> StartAsync(NewsVersion version, ILatticeClient? lattice = null)
     {
-        var news = new NewsApplication { _next = version, Lattice = lattice ?? new InMemoryLatticeClient() };
-        news.Cluster = await TestSilos.StartAsync(news.Lattice, Service, news.Configure, ConfigureClient);
+        var news = new NewsApplication { Lattice = lattice ?? new InMemoryLatticeClient() };
+        await news.AddSetAsync("blue", version);
         await news.AwaitLayoutAsync(layout => layout.Subscribers is not [], "the first silo has stored the layout");
         return news;
+    }
+
+    /// <summary>Starts a set with one silo.</summary>
+    public async Task<TestCluster> AddSetAsync(string clusterId, NewsVersion version)
+    {
+        _next = version;
+        TestCluster added = await TestSilos.StartAsync(Lattice, Service, Configure, ConfigureClient, clusterId: clusterId);
+        _sets = [.. _sets, added];
+        return added;
+    }
+
+    /// <summary>The silos are declared dead afterwards, so that their <c>ClusterId</c> can return at once.</summary>
+    public async Task EndSetAsync(TestCluster ended, bool kills)
+    {
+        _sets = [.. _sets.Except([ended])];
+        await Task.WhenAll(ended.Silos.ToArray().Select(silo => kills ? ended.KillSiloAsync(silo) : ended.StopSiloAsync(silo)));
+        await ended.KillClientAsync();
+        await ended.DisposeAsync();
+        byte[] members = RecordKey.Prefix(Service, Folders.Members, ended.Options.ClusterId)[..^1];
+        await Lattice.PutAsync(members, LostSilos.DeclareDead((await Lattice.GetAsync(members))!.Value.Span)!);
+    }
+
+    public static INewsReader ReaderOf(TestCluster set, Type type, string name) => set.Client.GetGrain<INewsReader>(name, type.FullName);
+
+    /// <summary>Lets a grain subscribe through a set.</summary>
+    public async Task<NewsSubscription> SubscribeAsync<TReader>(TestCluster set, string name)
+        where TReader : NewsReader
+    {
+        INewsReader reader = ReaderOf(set, typeof(TReader), name);
+        await reader.SubscribeAsync();
+
+        // Orleans' agent calls a new subscriber before it delivers to it. This call comes after that one.
+        Assert.Equal(NewsReader.Streams.Length, await reader.CountSubscriptionsAsync());
+        return SubscribedNow(typeof(TReader), name);
+    }
+
+    /// <summary>Lets the Orleans client of a set subscribe.</summary>
+    public async Task<NewsSubscription> SubscribeClientAsync(TestCluster set, string name)
+    {
+        foreach (string key in NewsReader.Streams.Select(stream => $"{stream}"))
+        {
+            await set
+                .Client.GetStreamProvider("events")
+                .GetStream<int>("news", key)
+                .SubscribeAsync((number, token) => Receive(key, number, token));
+        }
+
+        return SubscribedNow(typeof(IClusterClient), name);
+
+        Task Receive(string stream, int number, StreamSequenceToken? token)
+        {
+            Received.Enqueue(new Delivery(typeof(IClusterClient), stream, number, token!.SequenceNumber) { Name = name });
+            return Task.CompletedTask;
+        }
     }
 
     public Task<SiloHandle> AddSiloAsync(NewsVersion version)
@@ -107,25 +177,21 @@ internal sealed class NewsApplication : IAsyncDisposable
     }
 
     /// <summary>Waits until a class has all acknowledged events, and checks that each stream's first arrived in order.</summary>
-    public async Task AssertReceivedInOrderAsync<TSubscriber>()
+    public Task AssertReceivedInOrderAsync<TSubscriber>() =>
+        AssertReceivedInOrderAsync(new NewsSubscription(typeof(TSubscriber), "", new int[Streams]), [.. Enumerable.Range(0, Streams)]);
+
+    /// <summary>The same for the events after an explicit subscription.</summary>
+    public Task AssertReceivedInOrderAsync(NewsSubscription subscription) => AssertReceivedInOrderAsync(subscription, NewsReader.Streams);
+
+    /// <summary>Waits until each stream has more events.</summary>
+    public Task AwaitPublishedAsync(int events)
     {
-        await Eventually.HoldsAsync(
-            () => Task.FromResult(string.Join(' ', Enumerable.Range(0, Streams).SelectMany(Missing))),
-            missing => missing is "",
+        int[] wanted = [.. _acknowledged.Select(number => number + events)];
+        return Eventually.HoldsAsync(
+            () => _acknowledged.Zip(wanted).All(pair => pair.First >= pair.Second),
             OrderApplication.Timeout,
-            $"{typeof(TSubscriber).Name} gets all events"
+            "events are published"
         );
-        foreach (Delivery[] first in Enumerable.Range(0, Streams).Select(FirstOf))
-        {
-            Assert.Equal(Enumerable.Range(1, first.Length), first.Select(delivery => delivery.Number));
-            Assert.Equal(first.Select(delivery => delivery.Token).Order(), first.Select(delivery => delivery.Token));
-        }
-
-        Delivery[] FirstOf(int stream) =>
-            [.. Received.Where(got => got.Subscriber == typeof(TSubscriber) && got.Stream == $"{stream}").DistinctBy(got => got.Number)];
-
-        IEnumerable<string> Missing(int stream) =>
-            Enumerable.Range(1, _acknowledged[stream]).Except(FirstOf(stream).Select(got => got.Number)).Select(n => $"{stream}:{n}");
     }
 
     /// <summary>Waits until all events count as delivered, and so many are still stored.</summary>
@@ -134,11 +200,46 @@ internal sealed class NewsApplication : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Cluster.DisposeAsync();
+        await Task.WhenAll(_sets.Select(set => set.DisposeAsync().AsTask()));
         Log.Dispose();
     }
 
     private static void ConfigureClient(IClientBuilder client) => client.AddLatticeStreams("events", o => o.QueueCount = QueuesOfClient);
+
+    /// <summary>Each stream may have one event on its way.</summary>
+    private NewsSubscription SubscribedNow(Type type, string name) => new(type, name, [.. _acknowledged.Select(number => number + 1)]);
+
+    private async Task AssertReceivedInOrderAsync(NewsSubscription subscriber, int[] streams)
+    {
+        int[] acknowledged = [.. _acknowledged];
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(string.Join(' ', streams.SelectMany(Missing))),
+            missing => missing is "",
+            OrderApplication.Timeout,
+            $"{subscriber.Class.Name} {subscriber.Name} gets all events"
+        );
+        foreach (int stream in streams)
+        {
+            Delivery[] first = FirstOf(stream);
+            Assert.Equal(Enumerable.Range(subscriber.Before[stream] + 1, first.Length), first.Select(delivery => delivery.Number));
+            Assert.Equal(first.Select(delivery => delivery.Token).Order(), first.Select(delivery => delivery.Token));
+        }
+
+        Delivery[] FirstOf(int stream) =>
+            [
+                .. Received
+                    .Where(got => got.Subscriber == subscriber.Class && got.Name == subscriber.Name && got.Stream == $"{stream}")
+                    .Where(got => got.Number > subscriber.Before[stream])
+                    .DistinctBy(got => got.Number),
+            ];
+
+        IEnumerable<string> Missing(int stream) =>
+            Enumerable
+                .Range(1, acknowledged[stream])
+                .Skip(subscriber.Before[stream])
+                .Except(FirstOf(stream).Select(got => got.Number))
+                .Select(number => $"{stream}:{number}");
+    }
 
     private async Task<(long Undelivered, int Stored)> CountAsync() =>
         (
@@ -161,6 +262,11 @@ internal sealed class NewsApplication : IAsyncDisposable
     private void Configure(ISiloBuilder silo)
     {
         NewsVersion version = _next;
+        if (version.HasPubSubStore)
+        {
+            silo.AddLatticeGrainStorage("PubSubStore");
+        }
+
         silo.ConfigureLogging(logging => logging.AddProvider(Log))
             .AddLatticeGrainStorageAsDefault(version.Logins.AddTo)
             .AddLatticeStreams("events", o => (o.QueueCount, o.RelaysOutboxEvents) = (version.Queues, version.Relays), ConfigureStreams)
@@ -172,10 +278,13 @@ internal sealed class NewsApplication : IAsyncDisposable
                     type == version.Logins.UnusedGrain
                     || (type == typeof(BillingGrain) && !version.HasBilling)
                     || (type == typeof(MailGrain) && !version.HasMail)
+                    || (type == typeof(ArchiveGrain) && !version.HasArchive)
                 )
             );
 
-        static void ConfigureStreams(ISiloPersistentStreamConfigurator streams) =>
-            streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly);
+        void ConfigureStreams(ISiloPersistentStreamConfigurator streams) =>
+            streams.ConfigureStreamPubSub(
+                version.HasPubSubStore ? StreamPubSubType.ExplicitGrainBasedAndImplicit : StreamPubSubType.ImplicitOnly
+            );
     }
 }
