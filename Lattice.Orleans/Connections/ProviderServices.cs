@@ -1,3 +1,4 @@
+using Lattice.Orleans.Reminders;
 using Lattice.Orleans.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -34,6 +35,11 @@ internal static class ProviderServices
         if (typeof(TOptions) == typeof(LatticeTransactionalStateStorageOptions))
         {
             services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, FailedPrepares>());
+        }
+
+        if (typeof(TOptions) == typeof(LatticeReminderOptions))
+        {
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderRefresh>());
         }
 
         // The caller of a grain whose state is unreadable would otherwise learn only that Orleans cannot send the exception.
