@@ -38,7 +38,9 @@ internal sealed class DeliveryFilter(IServiceProvider services) : IOutgoingGrain
 
     /// <summary>The handshake asks where to begin. Streams that cannot be rewound need none, and it would activate the grain in this set.</summary>
     private static Task ShakeHandsAsync(IOutgoingGrainCallContext context, QueueAgent agent) =>
-        agent.Layout.Current.IsShared || IsMissing(context.TargetId, agent.View) ? SkipAsync(context) : CallAsync(context, agent);
+        !agent.View.Place.IsAloneIn(agent.Layout.Current) || IsMissing(context.TargetId, agent.View)
+            ? SkipAsync(context)
+            : CallAsync(context, agent);
 
     /// <summary>For the agent, null means that the subscriber is content with its place in the stream.</summary>
     private static Task SkipAsync(IOutgoingGrainCallContext context)
@@ -62,7 +64,8 @@ internal sealed class DeliveryFilter(IServiceProvider services) : IOutgoingGrain
         }
         catch (ClientNotAvailableException)
         {
-            if (!(await agent.Layout.GetAsync(SetMembership.Lease, CancellationToken.None).ConfigureAwait(true)).IsShared)
+            StreamLayout layout = await agent.Layout.GetAsync(SetMembership.Lease, CancellationToken.None).ConfigureAwait(true);
+            if (agent.View.Place.IsAloneIn(layout))
             {
                 throw;
             }

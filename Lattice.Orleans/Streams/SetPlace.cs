@@ -31,6 +31,9 @@ internal sealed class SetPlace
 
     public bool IsAlone => IsFirst && Later is [];
 
+    /// <summary>Whether another layout lists no other set. It may lack this one, after a long pause.</summary>
+    public bool IsAloneIn(StreamLayout layout) => Array.TrueForAll(layout.Clusters, cluster => SubscriberNames.OfSet(cluster) == Own);
+
     /// <summary>The version shows a set that has come and gone in between.</summary>
     public bool IsSameAs(SetPlace other) => _version == other._version && _all.SequenceEqual(other._all);
 }

@@ -1,10 +1,12 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
+using Lattice.Orleans.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Configuration;
 using Orleans.Serialization.Configuration;
 using Orleans.Streams;
 
@@ -149,6 +151,64 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
             await owner.ReadAsync();
             return await Record.ExceptionAsync(() => PublishAsync(publisher, 3));
         }
+    }
+
+    [Fact]
+    public async Task A_later_set_gets_an_event_in_its_place_although_the_first_set_has_failed_to_deliver_it()
+    {
+        (Owner blue, Owner green) = await OpenTwoSetsAsync();
+        await PublishAsync(Open(), 1, 3);
+        await blue.ReadSomeAsync();
+        Assert.Empty(await green.ReadAsync());
+
+        await blue.DeliverAsync(failed: 2);
+
+        Assert.Equal([1, 2, 3], await green.ReadSomeAsync());
+        Assert.Equal(blue.Tokens, green.Tokens);
+        await green.DeliverAsync();
+        Assert.Equal([2], await blue.ReadSomeAsync());
+        Assert.Equal(1, await CountStoredAsync());
+    }
+
+    [Fact]
+    public async Task An_event_that_fails_in_a_later_set_is_a_dead_letter_at_once()
+    {
+        (Owner blue, Owner green) = await OpenTwoSetsAsync();
+        await PublishAsync(Open(), 1, 3);
+        await blue.ReadSomeAsync();
+        await blue.DeliverAsync();
+        await green.ReadSomeAsync();
+
+        await green.DeliverAsync(failed: 2);
+
+        Assert.Equal((0, 1), (await CountStoredAsync(), await CountDeadLettersAsync()));
+    }
+
+    [Theory]
+    [InlineData("blue", 1)]
+    [InlineData("green", 0)]
+    public async Task An_event_that_one_set_cannot_read_reaches_the_other_and_waits_only_if_a_class_lacks_it(string unable, int deadLetters)
+    {
+        (Owner blue, Owner green) = await OpenTwoSetsAsync(unable);
+        await Open().Adapter.QueueMessageBatchAsync<object>(Stream, [1, new Consistency.Paid(1)], null, null);
+        await PublishAsync(Open(), 2);
+
+        List<int> inBlue = await blue.ReadSomeAsync();
+        await blue.DeliverAsync();
+        List<int> inGreen = await green.ReadSomeAsync();
+        await green.DeliverAsync();
+
+        Assert.Equal([1, 2], unable == "blue" ? inGreen : inBlue);
+        Assert.Equal((0, deadLetters), (await CountStoredAsync(), await CountDeadLettersAsync()));
+    }
+
+    [Fact]
+    public void The_stream_of_an_event_is_known_without_its_types()
+    {
+        var publisher = (LatticeStreamAdapter)Open().Adapter;
+        var reader = (LatticeStreamAdapter)Open(unknownType: "test.paid").Adapter;
+
+        Assert.Equal(Stream, StreamEvents.StreamOf(publisher.Encode(Stream, [new Consistency.Paid(1)], null), reader.Sessions));
     }
 
     [Fact]
@@ -310,6 +370,20 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     private static Task PublishAsync(Provider publisher, int number) =>
         publisher.Adapter.QueueMessageBatchAsync(Stream, [number], token: null, requestContext: null);
 
+    /// <summary>Opens the queue in the first and in the second of two sets of silos.</summary>
+    /// <param name="unable">The set that lacks a type of events.</param>
+    private async Task<(Owner Blue, Owner Green)> OpenTwoSetsAsync(string unable = "")
+    {
+        StreamLayout shared = StreamLayout.Of(new QueuePlan(1, false)) with { Sets = new SiloSets(["blue", "green"], Version: 1) };
+        await new LayoutRecords(lattice.Client, _service).UpdateAsync(layout => layout.With("orders", shared), CancellationToken.None);
+        return (OpenIn("blue"), OpenIn("green"));
+
+        Owner OpenIn(string set) => new(Open(unknownType: set == unable ? "test.paid" : "", set: set));
+    }
+
+    private ValueTask<int> CountDeadLettersAsync() =>
+        new DeadLetters(lattice.Client, new StreamQueue(_service, "orders", 0)).ListAsync(CancellationToken.None).CountAsync();
+
     private Task<DateTimeOffset?[]> ReadExpiriesAsync(int events)
     {
         var queue = new StreamQueue(_service, "orders", 0);
@@ -332,7 +406,8 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
         Action<LatticeStreamOptions>? configure = null,
         LatticeFixture? cluster = null,
         string unknownType = "",
-        TimeProvider? time = null
+        TimeProvider? time = null,
+        string set = "blue"
     )
     {
         IHost silo = (cluster ?? lattice).BuildSilo(
@@ -346,6 +421,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
                         },
                         streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
                     )
+                    .Configure<ClusterOptions>(o => o.ClusterId = set)
                     .ConfigureLogging(logging => logging.AddProvider(_log).SetMinimumLevel(LogLevel.Warning))
                     .Services.AddSingleton(new ProviderClock(time ?? TimeProvider.System))
                     .PostConfigure<TypeManifestOptions>(types => types.WellKnownTypeAliases.Remove(unknownType)),

@@ -98,6 +98,9 @@ public sealed class DeploymentModelTests(ITestOutputHelper output)
 
         await news.EndSetAsync(rollsBack ? added : former, kills);
         _running = rollsBack ? _running : next;
+
+        // The next step replaces the client's silo. Orleans would call the lost client for minutes.
+        await NewsApplication.UnsubscribeClientAsync(news.Cluster);
     }
 
     /// <summary>Subscribes a grain of each class that the set has, and its client. Returns the latter, which ends with the set.</summary>

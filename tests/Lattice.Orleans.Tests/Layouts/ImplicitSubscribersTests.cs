@@ -18,16 +18,10 @@ public sealed class ImplicitSubscribersTests
 
     public ImplicitSubscribersTests()
     {
-        _subscribers = new(
-            new GrainBindingsResolver(_manifests),
-            areServed: true,
-            "blue",
-            [new DefaultStreamNamespacePredicateProvider()],
-            NullLogger.Instance
-        );
-        _manifests.Run("billing", "mail");
+        _subscribers = SubscribersOf(_manifests, "blue");
+        _manifests.Run(["billing", "mail"]);
         _subscribers.ViewOf(WithoutClasses);
-        _manifests.Run("billing");
+        _manifests.Run(["billing"]);
     }
 
     [Fact]
@@ -47,6 +41,33 @@ public sealed class ImplicitSubscribersTests
         Assert.Empty(_subscribers.ViewOf(WithoutClasses).Absent);
     }
 
+    [Fact]
+    public void The_first_set_keeps_the_events_of_a_namespace_that_a_class_has_only_in_a_later_set()
+    {
+        var refunds = new Manifests();
+        refunds.Run(["billing"], "namespace:refunds");
+        ImplicitSubscribers green = SubscribersOf(refunds, "green");
+        StreamLayout shared = _subscribers.AddSeenTo(WithoutClasses) with { Sets = new SiloSets(["blue", "green"], Version: 1) };
+
+        shared = green.AddSeenTo(shared);
+
+        const string Variant = "billing#namespace:refunds";
+        Assert.Same(shared, _subscribers.AddSeenTo(shared));
+        Assert.Same(shared, green.AddSeenTo(shared));
+        Assert.Contains(Variant, _subscribers.ViewOf(shared).Absent);
+        Assert.True(_subscribers.ViewOf(shared).Subscribes(Variant, StreamId.Create("refunds", "1")));
+        Assert.True(green.ViewOf(shared).CanCatchUp(Variant));
+    }
+
+    private static ImplicitSubscribers SubscribersOf(Manifests manifests, string cluster) =>
+        new(
+            new GrainBindingsResolver(manifests),
+            areServed: true,
+            cluster,
+            [new DefaultStreamNamespacePredicateProvider()],
+            NullLogger.Instance
+        );
+
     private sealed class Manifests : IClusterManifestProvider
     {
         public ClusterManifest Current { get; private set; } =
@@ -56,13 +77,13 @@ public sealed class ImplicitSubscribersTests
 
         public GrainManifest LocalGrainManifest => throw new NotSupportedException();
 
-        public void Run(params string[] classes)
+        public void Run(string[] classes, string pattern = "namespace:news")
         {
             var subscription = new GrainProperties(
                 ImmutableDictionary
                     .Create<string, string>(StringComparer.Ordinal, StringComparer.Ordinal)
                     .Add("binding.1.type", WellKnownGrainTypeProperties.StreamBindingTypeValue)
-                    .Add("binding.1.pattern", "namespace:news")
+                    .Add("binding.1.pattern", pattern)
             );
             var silo = new GrainManifest(
                 classes.ToImmutableDictionary(GrainType.Create, _ => subscription),

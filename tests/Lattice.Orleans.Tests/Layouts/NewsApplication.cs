@@ -120,6 +120,15 @@ internal sealed class NewsApplication : IAsyncDisposable
         }
     }
 
+    public static async Task UnsubscribeClientAsync(TestCluster set)
+    {
+        foreach (int key in NewsReader.Streams)
+        {
+            IAsyncStream<int> stream = set.Client.GetStreamProvider("events").GetStream<int>("news", $"{key}");
+            await Task.WhenAll((await stream.GetAllSubscriptionHandles()).Select(handle => handle.UnsubscribeAsync()));
+        }
+    }
+
     public Task<SiloHandle> AddSiloAsync(NewsVersion version)
     {
         _next = version;
