@@ -1,7 +1,6 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.Logging;
-using Orleans.Configuration;
 
 namespace Lattice.Orleans.Streams;
 

@@ -120,6 +120,9 @@ internal sealed partial class SubscriberCursors(StreamQueue queue, SubscriberVie
             {
                 LogAbsent(subscriber, queue.Name);
             }
+
+            // A failed event comes here after the delivered ones that follow it.
+            _new[subscriber] = Math.Min(_new[subscriber], read.Number - 1);
         }
 
         return waiting.Length > 0;

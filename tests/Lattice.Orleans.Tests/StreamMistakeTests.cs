@@ -1,6 +1,5 @@
 using Lattice.Client;
 using Lattice.Orleans.Tests.Layouts;
-using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Streams;
 using Orleans.TestingHost;

@@ -1,6 +1,5 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
-using Orleans.Configuration;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Layouts;
