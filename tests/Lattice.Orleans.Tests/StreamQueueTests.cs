@@ -134,7 +134,8 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
         Provider publisher = Open();
         await PublishAsync(publisher, 1, 2);
         await lattice.Client.PutAsync($"{_service}/streams/{{orders/0}}/dead/of-version-0.5.0", "", TimeSpan.FromDays(7));
-        Owner owner = new(Open(options => (options.MaxDeliveryAttempts, options.MaxDeadLetters) = (1, 2)));
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        Owner owner = new(Open(options => (options.MaxDeliveryAttempts, options.MaxDeadLetters) = (1, 2), time: time));
         await owner.ReadAsync();
         await owner.DeliverAsync(failed: 2);
 
@@ -148,6 +149,8 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
 
         async Task<Exception?> PollAndPublishAsync()
         {
+            // The longest pause between two counts.
+            time.Advance(TimeSpan.FromMinutes(1));
             await owner.ReadAsync();
             return await Record.ExceptionAsync(() => PublishAsync(publisher, 3));
         }
