@@ -14,6 +14,7 @@
       items:
         - { name: First grain, href: orleans/first-grain.md }
         - { name: Grain states, href: orleans/states.md }
+        - { name: Deploy a new version, href: orleans/deploy.md }
         - { name: Serialization of states, href: orleans/serialization.md }
         - { name: List and find grains, href: orleans/find.md }
         - { name: Save a state with its events, href: orleans/outbox.md }
@@ -67,4 +68,5 @@
     - { name: Wire formats, href: internals/wire-format.md }
     - { name: State format, href: internals/state-format.md }
     - { name: Layout of an application, href: internals/layout.md }
+    - { name: Versions of stored classes, href: internals/classes.md }
     - { name: Exact JSON, href: internals/exact-json.md }

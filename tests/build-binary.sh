@@ -7,6 +7,7 @@
 #   next      this version with a higher version number and feature level
 #   packages  a folder with the packages, after 'dotnet build Lattice.sln -c Release'
 #   0.6.0     the last release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
+#   0.6.0-packages  a folder with its packages for Orleans applications, also in that cache
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=${1:?Usage: build-binary.sh test|release|windows|next|packages|VERSION}
@@ -48,7 +49,7 @@ pack() {
 }
 
 build_release() {
-    local commit=$1 into=$2 options=(-p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:SourceRevisionId="$1")
+    local commit=$1 into=$2 build=$3 options=(-p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:SourceRevisionId="$1")
     git cat-file -e "$commit" 2>/dev/null || git fetch --quiet --unshallow \
         || { echo "The checkout lacks commit $commit. Clone the repository with its history." >&2; exit 1; }
     mkdir -p "$(dirname "$into")"
@@ -59,6 +60,19 @@ build_release() {
     # The present SDK builds it. The server brings the runtime of its release, and the other programs use the installed one.
     cp global.json "$work/source"
     options+=(-p:RollForward=Major)
+    "$build"
+    # Another run may have been faster.
+    mv -T "$work/built" "$into" || [ -d "$into" ]
+}
+
+pack_release() {
+    local project
+    for project in Protocol Client.Core Grains.Abstractions Client Orleans; do
+        dotnet pack "$work/source/Lattice.$project" -c Release -clp:ErrorsOnly -nodeReuse:false "${options[@]}" -o "$work/built" >&2
+    done
+}
+
+publish_release() {
     rm -rf "$work/source/tests/Lattice.FormerClient"
     mkdir "$work/source/tests/Lattice.FormerClient"
     cp tests/Lattice.FormerClient/*.{cs,csproj} "$work/source/tests/Lattice.FormerClient"
@@ -68,8 +82,6 @@ build_release() {
         publish tests/Lattice.FormerClient "${options[@]}" -o ../built/client
         publish tests/Lattice.TestApplication "${options[@]}" -o ../built/application
     )
-    # Another run may have been faster.
-    mv -T "$work/built" "$into" || [ -d "$into" ]
 }
 
 platform=linux-$([ "$(uname -m)" = aarch64 ] && echo arm64 || echo x64)
@@ -101,11 +113,18 @@ case $kind in
         once publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false -p:LatticeNext=true \
             --artifacts-path "$folder-build"
         ;;
+    *-packages)
+        commit=${releases[${kind%-packages}]:?is no release}
+        folder=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-packages
+        [ -d "$folder" ] || build_release "$commit" "$folder" pack_release
+        echo "$folder"
+        exit
+        ;;
     *)
         commit=${releases[$kind]:?is no release. Choose test, release, windows, next, packages or one of ${!releases[*]}}
-        recipe=$({ declare -f build_release; cat tests/Lattice.FormerClient/*.{cs,csproj}; } | cksum | cut -d' ' -f1)
+        recipe=$({ declare -f build_release publish_release; cat tests/Lattice.FormerClient/*.{cs,csproj}; } | cksum | cut -d' ' -f1)
         cached=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-$recipe
-        [ -d "$cached" ] || build_release "$commit" "$cached"
+        [ -d "$cached" ] || build_release "$commit" "$cached" publish_release
         folder=$cached/lattice
         ;;
 esac

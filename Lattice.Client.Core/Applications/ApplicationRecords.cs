@@ -24,7 +24,7 @@ internal static class ApplicationRecords
         ProviderRecords.KindOf(key, value) switch
         {
             RecordKind.Membership or RecordKind.Directory or RecordKind.IndexStatus => RecordRole.Live,
-            RecordKind.Layout or RecordKind.Silo or RecordKind.QueueGate => RecordRole.Live,
+            RecordKind.Layout or RecordKind.Classes or RecordKind.Silo or RecordKind.QueueGate => RecordRole.Live,
             RecordKind.State or RecordKind.Subscriptions or RecordKind.IndexEntry => RecordRole.Indexed,
             RecordKind.QueuePosition => RecordRole.QueuePosition,
             _ => RecordRole.Other,

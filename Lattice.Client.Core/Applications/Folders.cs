@@ -4,6 +4,9 @@ namespace Lattice.Client.Core.Applications;
 internal static class Folders
 {
     public const string Layout = "layout";
+
+    /// <summary>Stands below <see cref="Layout"/>.</summary>
+    public const string Classes = "classes";
     public const string Silos = "silos";
     public const string States = "state";
     public const string StateParts = "state-parts";

@@ -7,7 +7,7 @@ namespace Lattice.Client.Core.Applications;
 /// <summary>The record <c>SERVICE/layout</c>, as JSON. All silos and clients follow it, whatever their options are.</summary>
 /// <param name="Format">Version of the format.</param>
 /// <param name="Version">Number of its changes.</param>
-/// <param name="Owner">The application that has started last with Orleans' default service id; null for other service ids.</param>
+/// <param name="Owner">The application that has started first with a default service id of Orleans; null for other service ids.</param>
 /// <param name="States">The states that grain classes have declared.</param>
 /// <param name="Indexes">The indexes of all storages.</param>
 /// <param name="Streams">The stream providers, by their names.</param>

@@ -10,6 +10,9 @@ internal enum RecordKind
     Other,
     Layout,
 
+    /// <summary>The versions of the application's classes.</summary>
+    Classes,
+
     /// <summary>A <see cref="SiloAnnouncement"/>.</summary>
     Silo,
     State,
@@ -46,6 +49,7 @@ internal static class ProviderRecords
         NamesIn(key) switch
         {
             [_, Folders.Layout] when RecordTag.Layout.IsIn(value) => RecordKind.Layout,
+            [_, Folders.Layout, Folders.Classes] when StateValue.HasTrailer(value) => RecordKind.Classes,
             [_, Folders.Silos, _, var silo, _] when IsSilo(silo) && RecordTag.Silo.IsIn(value) => RecordKind.Silo,
             [_, Folders.States, "PubSubRendezvousGrain", _, _, ..] => RecordKind.Subscriptions,
             [_, Folders.States, _, _, _, ..] => RecordKind.State,
@@ -84,7 +88,7 @@ internal static class ProviderRecords
         {
             // Before Orleans delivers the first event of a stream, it adds the queue's reader to the stream's subscriptions.
             RecordKind.Subscriptions or RecordKind.SubscribedNamespace or RecordKind.IndexStatus => true,
-            RecordKind.Layout or RecordKind.Silo or RecordKind.QueueGate or RecordKind.SubscriberCursor => true,
+            RecordKind.Layout or RecordKind.Classes or RecordKind.Silo or RecordKind.QueueGate or RecordKind.SubscriberCursor => true,
 
             // A command that changes this counter appends an event.
             RecordKind.QueuePosition => !key.EndsWith("/last"u8),

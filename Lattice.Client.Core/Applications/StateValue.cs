@@ -80,7 +80,7 @@ internal static class StateValue
             string.Create(CultureInfo.InvariantCulture, $"{(isCompressed ? Compressed : RecordFormat.Current)}+{parts} {id}")
         );
 
-    private static bool HasTrailer(ReadOnlySpan<byte> value) =>
+    public static bool HasTrailer(ReadOnlySpan<byte> value) =>
         value.Length >= TrailerLength
         && (value.Length == TrailerLength || value[^(TrailerLength + 1)] == Separator)
         && value[^TrailerLength..^IdLength] is [>= (byte)'1' and <= (byte)'9', (byte)'+', >= (byte)'0' and <= (byte)'9', (byte)' ']

@@ -9,6 +9,7 @@ namespace Lattice.Client.Core.InMemory;
 internal sealed class MemoryHistory
 {
     private const int Kept = 100_000;
+    private const long KeptBytes = 16 << 20;
 
     private static readonly SlotSet AllSlots = SlotSet.Range(0, SlotHash.Slots);
 
@@ -16,6 +17,7 @@ internal sealed class MemoryHistory
     private readonly List<Change> _changes = [];
     private TaskCompletionSource? _written;
     private ulong _first;
+    private long _bytes;
 
     private ulong End => _first + (ulong)_changes.Count;
 
@@ -24,9 +26,10 @@ internal sealed class MemoryHistory
     public void Add(Change change)
     {
         _changes.Add(change);
-        if (_changes.Count >= 2 * Kept)
+        _bytes += BytesOf(change);
+        if (_changes.Count >= 2 * Kept || _bytes >= 2 * KeptBytes)
         {
-            Trim(Kept);
+            Trim(_changes.Count / 2);
         }
 
         WakeReaders();
@@ -42,6 +45,7 @@ internal sealed class MemoryHistory
     {
         _first = End - (ulong)kept;
         _changes.RemoveRange(0, _changes.Count - kept);
+        _bytes = _changes.Sum(BytesOf);
     }
 
     /// <summary>Returns the changes after a token, the token after them, and a task that the next write completes.</summary>
@@ -67,4 +71,6 @@ internal sealed class MemoryHistory
 
         WatchToken At(ulong number) => new(_id, [cursor with { Position = new ChangePosition(number) }]);
     }
+
+    private static long BytesOf(Change change) => change.Record?.Value.Length ?? 0;
 }

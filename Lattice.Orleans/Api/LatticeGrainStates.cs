@@ -33,7 +33,8 @@ public sealed class LatticeGrainStates
                 $"The grain {grain} does not have exactly one state of the type {typeof(TState)}.",
                 nameof(grain)
             );
-        return States.ToStored<TState>(await States.ReadAsync(new StateId(kind.Name, grain), cancellation).ConfigureAwait(false));
+        ReadState stored = await States.ReadAsync(new StateId(kind.Name, grain), cancellation).ConfigureAwait(false);
+        return await States.ToStoredAsync<TState>(stored, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Lists the stored states of a type, in the order of their grains' ids. It reads a page at a time.</summary>
@@ -42,7 +43,10 @@ public sealed class LatticeGrainStates
     public IAsyncEnumerable<StoredState<TState>> ListAsync<TState>(string? after = null, CancellationToken cancellation = default) =>
         States
             .ScanAsync(States.KindsOf(typeof(TState)).Select(kind => kind.Set), after, cancellation)
-            .Select(state => States.ToStored<TState>(state)!);
+            .Select(
+                async (ReadState state, CancellationToken token) =>
+                    (await States.ToStoredAsync<TState>(state, token).ConfigureAwait(false))!
+            );
 
     /// <summary>Returns the lookups of a typed index.</summary>
     /// <exception cref="ArgumentException">The index was not added to this storage.</exception>

@@ -27,7 +27,7 @@ public sealed class LatticeLogConsistencyOptions : LatticeProviderOptions, IStor
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
 
     /// <summary>
-    /// Whether an event is stored although the serializer does not give one of its members with <c>[Id]</c> back. The silo then logs an
+    /// Whether an event is stored although the serializer does not give one of its values back. The silo then logs an
     /// error. By default, raising the event fails.
     /// </summary>
     public bool AllowLossyWrites { get; set; }

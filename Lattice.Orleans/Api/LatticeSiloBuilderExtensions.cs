@@ -1,9 +1,12 @@
 using Lattice.Orleans;
+using Lattice.Orleans.Classes;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Directories;
 using Lattice.Orleans.Hosting;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Journals;
+using Lattice.Orleans.Json;
+using Lattice.Orleans.Layouts;
 using Lattice.Orleans.Membership;
 using Lattice.Orleans.Reminders;
 using Lattice.Orleans.Serializers;
@@ -58,6 +61,7 @@ public static class LatticeSiloBuilderExtensions
         silo.Services.AddDataProvider<LatticeGrainStorageOptions>(name);
         silo.Services.AddGrainStorage(name, static (services, key) => services.GetRequiredKeyedService<LatticeGrainStorage>(key));
         silo.Services.AddGrainStates(name);
+        KeepingServices.AddTo(silo);
         return silo;
     }
 
@@ -82,6 +86,7 @@ public static class LatticeSiloBuilderExtensions
         silo.Services.AddProviderOptions(name, $"The transactional state storage '{name}'", configure);
         silo.Services.AddSerializer<LatticeTransactionalStateStorageOptions>();
         silo.Services.AddDataProvider<LatticeTransactionalStateStorageOptions>(name);
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, FailedPrepares>());
         silo.Services.AddKeyedSingleton<ITransactionalStateStorageFactory>(name, static (services, key) =>
             ActivatorUtilities.CreateInstance<LatticeTransactionalStateStorageFactory>(
                 services,
@@ -109,6 +114,8 @@ public static class LatticeSiloBuilderExtensions
         silo.Services.AddSingleton<IReminderTable, LatticeReminderTable>();
         silo.Services.TryAddSingleton<FormerReminders>();
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, FormerReminders>());
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderGrantCheck>());
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderRefresh>());
         return silo;
     }
 
@@ -194,6 +201,8 @@ public static class LatticeSiloBuilderExtensions
 
         services.AddKeyedSingleton(key, (provided, _) => new DataProvider(name, provided.GetProviderOptions<TOptions>(name)));
         services.AddSingleton(provided => provided.GetRequiredKeyedService<DataProvider>(key));
+        services.TryAddSingleton<ServiceOwner>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, SiloAdmission>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StateUpkeep>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, SharedStateCheck>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SharedStateCheck>());
@@ -205,6 +214,23 @@ public static class LatticeSiloBuilderExtensions
     {
         services.AddTransient<IPostConfigureOptions<TOptions>, DefaultStorageProviderSerializerOptionsConfigurator<TOptions>>();
         services.TryAddSingleton(provided => new DefaultSerializer(provided, services));
+        services.TryAddSingleton(provided => provided.GetRequiredService<DefaultSerializer>().Exact);
+        services.TryAddSingleton(provided => new OwnClasses(provided.GetRequiredService<ExactJson>().Shapes));
+        services.TryAddSingleton(provided => new StoredKinds(provided).FindAll());
+        services.TryAddSingleton<ClassRegistries>();
+        services.AddKeepingCopier();
+    }
+
+    /// <summary>Replaces Orleans' copier, which is added before or after this call, but not one of the application.</summary>
+    private static void AddKeepingCopier(this IServiceCollection services)
+    {
+        Type? copier = services
+            .LastOrDefault(service => !service.IsKeyedService && service.ServiceType == typeof(ITransactionDataCopier<>))
+            ?.ImplementationType;
+        if (copier is null || copier.Assembly == typeof(ITransactionDataCopier<>).Assembly)
+        {
+            services.AddSingleton(typeof(ITransactionDataCopier<>), typeof(KeepingCopier<>));
+        }
     }
 
     private static void AddGrainStates(this IServiceCollection services, string name)
@@ -219,6 +245,7 @@ public static class LatticeSiloBuilderExtensions
         services.TryAddSingleton(StateKind.FindAll);
         services.TryAddSingleton(provided => new LatticeMove(provided));
         services.TryAddScoped(typeof(StateOutbox<>));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, MigrationGuard>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OutboxCallFilter>());
         services.AddKeyedSingleton(name, (provided, _) => StorageOf(provided).Indexes);
         services.AddSingleton<IGrainPropertiesProvider>(provided => new AnnouncedKinds(name, provided.GetService<NodeInProcess>()));

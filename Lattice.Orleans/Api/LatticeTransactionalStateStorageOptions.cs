@@ -12,7 +12,7 @@ public sealed class LatticeTransactionalStateStorageOptions : LatticeProviderOpt
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
 
     /// <summary>
-    /// Whether a state is stored although the serializer does not give one of its members with <c>[Id]</c> back. The silo then logs an
+    /// Whether a state is stored although the serializer does not give one of its values back. The silo then logs an
     /// error. By default, the transaction fails.
     /// </summary>
     public bool AllowLossyWrites { get; set; }

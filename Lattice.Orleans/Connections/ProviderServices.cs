@@ -1,5 +1,3 @@
-using Lattice.Orleans.Reminders;
-using Lattice.Orleans.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -31,16 +29,6 @@ internal static class ProviderServices
         services.TryAddSingleton<ProviderClients>();
         services.TryAddSingleton<SiloWarnings>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, GrainCalls>());
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderGrantCheck>());
-        if (typeof(TOptions) == typeof(LatticeTransactionalStateStorageOptions))
-        {
-            services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, FailedPrepares>());
-        }
-
-        if (typeof(TOptions) == typeof(LatticeReminderOptions))
-        {
-            services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderRefresh>());
-        }
 
         // The caller of a grain whose state is unreadable would otherwise learn only that Orleans cannot send the exception.
         services.Configure<ExceptionSerializationOptions>(options => options.SupportedNamespacePrefixes.Add("Newtonsoft.Json"));

@@ -40,7 +40,9 @@ internal sealed class HashedStates(StateIndex index)
         byte[]? entry;
         try
         {
-            entry = index.StoredEntryOf(new ReadState(new StateId("", default), record, bytes));
+            entry = await index
+                .StoredEntryOfAsync(new ReadState(new StateId("", default), record, bytes), cancellation)
+                .ConfigureAwait(false);
         }
         catch (InvalidOperationException)
         {

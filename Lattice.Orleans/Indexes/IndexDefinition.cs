@@ -11,7 +11,7 @@ internal sealed record IndexDefinition(
     Type State,
     string Name,
     Func<object, byte[]?> ValueOf,
-    Func<StateRecords, ReadState, object?> Deserialize
+    Func<StateRecords, ReadState, CancellationToken, ValueTask<object?>> Deserialize
 )
 {
     public required bool IsUnique { get; init; }
@@ -36,7 +36,7 @@ internal sealed record IndexDefinition(
     public static IndexDefinition Of<TState>(string name, Func<TState, IndexValue> value, bool unique)
     {
         var code = new FunctionCode(value);
-        return new(typeof(TState), name, state => value((TState)state).Encode(), Read<TState>)
+        return new(typeof(TState), name, state => value((TState)state).Encode(), ReadAsync<TState>)
         {
             IsUnique = unique,
             ValueTypes = [.. code.ConvertedTypes.Select(type => IndexEncoding.Of(type).Name).Distinct().Order(StringComparer.Ordinal)],
@@ -45,7 +45,7 @@ internal sealed record IndexDefinition(
     }
 
     public static IndexDefinition Of<TState, TValue>(GrainIndex<TState, TValue> index) =>
-        new(typeof(TState), index.Name, state => index.Encoding.Encode(index.Value((TState)state)), Read<TState>)
+        new(typeof(TState), index.Name, state => index.Encoding.Encode(index.Value((TState)state)), ReadAsync<TState>)
         {
             IsUnique = index.IsUnique,
             IsDescending = index.IsDescending,
@@ -82,7 +82,8 @@ internal sealed record IndexDefinition(
 
     public override string ToString() => $"'{Name}' of {State.Name}";
 
-    private static object? Read<TState>(StateRecords states, ReadState state) => states.Deserialize<TState>(state);
+    private static async ValueTask<object?> ReadAsync<TState>(StateRecords states, ReadState state, CancellationToken cancellation) =>
+        await states.DeserializeAsync<TState>(state, cancellation).ConfigureAwait(false);
 
     /// <summary>A Guid is stored as its text, so either finds the other.</summary>
     private bool IsIdOrItsText(string text) =>

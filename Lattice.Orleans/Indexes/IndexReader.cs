@@ -57,7 +57,7 @@ internal sealed class IndexReader<TState>(IndexMonitor monitor)
                 // The state may have changed or expired since its entry was read.
                 if (
                     owner is { } read
-                    && _index.States.ToStored<TState>(read) is { } found
+                    && await _index.States.ToStoredAsync<TState>(read, cancellation).ConfigureAwait(false) is { } found
                     && _index.StoredEntryOf(read.Id, found.State).AsSpan().SequenceEqual(entry.Key.Span)
                 )
                 {

@@ -22,7 +22,7 @@ internal sealed class IndexRepair(StateIndex index)
     public async Task<(bool WasMissing, Duplicate? Duplicate)> AddAsync(ReadState state, CancellationToken cancellation)
     {
         ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        for (int conflicts = 0; index.EntryOf(state) is { } entry; conflicts++)
+        for (int conflicts = 0; await index.EntryOfAsync(state, cancellation).ConfigureAwait(false) is { } entry; conflicts++)
         {
             if (conflicts == ProgressRecord.MaxConflicts)
             {
@@ -118,7 +118,7 @@ internal sealed class IndexRepair(StateIndex index)
         // The entry of an expired state expires by itself.
         if (
             await index.ReadOwnerAsync(entry.Record, cancellation).ConfigureAwait(false) is not { } owner
-            || index.StoredEntryOf(owner).AsSpan().SequenceEqual(entry.Key.Span)
+            || await index.HasEntryAsync(owner, entry.Key, cancellation).ConfigureAwait(false)
             || (owner.Record is null && entry.Record.ExpiresAt is not null)
         )
         {

@@ -64,7 +64,7 @@ internal sealed class IndexSample(StateIndex index)
     {
         try
         {
-            if (index.EntryOf(state) is not { } entry)
+            if (await index.EntryOfAsync(state, cancellation).ConfigureAwait(false) is not { } entry)
             {
                 return false;
             }

@@ -81,8 +81,9 @@ internal sealed class StateIndex
     public byte[]? EntryOf(StateId id, object? state) =>
         state is not null && ValueOf(id, state) is { } value ? [.. StartOf(value), (byte)'}', .. EndOf(id)] : null;
 
-    /// <inheritdoc cref="EntryOf(StateId, object?)"/>
-    public byte[]? EntryOf(ReadState state) => EntryOf(state.Id, StateOf(state));
+    /// <inheritdoc cref="EntryOf"/>
+    public async ValueTask<byte[]?> EntryOfAsync(ReadState state, CancellationToken cancellation) =>
+        EntryOf(state.Id, await StateOfAsync(state, cancellation).ConfigureAwait(false));
 
     /// <summary>
     /// Returns the entry that a stored state can have. One from before the index may be impossible to index, and so has none. The build
@@ -100,8 +101,13 @@ internal sealed class StateIndex
         }
     }
 
-    /// <inheritdoc cref="StoredEntryOf(StateId, object?)"/>
-    public byte[]? StoredEntryOf(ReadState state) => StoredEntryOf(state.Id, StateOf(state));
+    /// <inheritdoc cref="StoredEntryOf"/>
+    public async ValueTask<byte[]?> StoredEntryOfAsync(ReadState state, CancellationToken cancellation) =>
+        StoredEntryOf(state.Id, await StateOfAsync(state, cancellation).ConfigureAwait(false));
+
+    /// <summary>Whether a stored state has an entry.</summary>
+    public async ValueTask<bool> HasEntryAsync(ReadState state, ReadOnlyMemory<byte> entry, CancellationToken cancellation) =>
+        (await StoredEntryOfAsync(state, cancellation).ConfigureAwait(false)).AsSpan().SequenceEqual(entry.Span);
 
     /// <summary>An entry must not expire before its state, whose group has another clock. That may run a sixteenth slower.</summary>
     public static Operation Put(byte[] entry, StateId id, TimeSpan? timeToLive) =>
@@ -125,7 +131,7 @@ internal sealed class StateIndex
 
         // The entry may be left over from a state that has expired, or that was changed without the index.
         ReadState? owner = await ReadOwnerAsync(present, cancellation).ConfigureAwait(false);
-        return owner is { } other && !StoredEntryOf(other).AsSpan().SequenceEqual(entry)
+        return owner is { } other && !await HasEntryAsync(other, entry, cancellation).ConfigureAwait(false)
             ? [unchanged, States.IsUnchanged(other)]
             : throw new UniqueIndexException(
                 Definition.Name,
@@ -161,7 +167,8 @@ internal sealed class StateIndex
         : Definition.IsLocal ? [.. WithoutTag(id.Encode()), 0, .. SlotTags.Beside(States.KeyOf(id))]
         : id.Encode();
 
-    private object? StateOf(ReadState state) => state.Bytes is null ? null : Definition.Deserialize(States, state);
+    private ValueTask<object?> StateOfAsync(ReadState state, CancellationToken cancellation) =>
+        state.Bytes is null ? default : Definition.Deserialize(States, state, cancellation);
 
     private byte[]? ValueOf(StateId id, object state)
     {

@@ -116,12 +116,12 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
     }
 
     /// <summary>Creates the journal unless it exists, and returns its head. That is written last, so all events count or none.</summary>
-    public async Task<JournalHead> BeginWithAsync(IEnumerable<JournalAppend> appends)
+    public async Task<JournalHead> BeginWithAsync(IAsyncEnumerable<JournalAppend> appends)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         Condition[] isNew = [Condition.IsAbsent(HeadKey)];
         int version = 0;
-        foreach (JournalAppend append in appends)
+        await foreach (JournalAppend append in appends.ConfigureAwait(false))
         {
             await lattice.ExecuteAsync(new Command(isNew, append.Writes)).ConfigureAwait(false);
             version += append.Events;

@@ -1,4 +1,5 @@
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Json;
 using Lattice.Orleans.Serializers;
 using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
@@ -133,8 +134,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         List<TEvent> events = [.. GetCurrentBatchOfUpdates().Select(submitted => submitted.Entry!)];
         for (int done = 0; done < events.Count; )
         {
-            (JournalAppend append, List<TEvent> stored) = await RepeatAsync(() => Task.FromResult(Prepare(_head, events[done..])))
-                .ConfigureAwait(true);
+            (JournalAppend append, List<TEvent> stored) = await RepeatAsync(() => PrepareAsync(_head, events[done..])).ConfigureAwait(true);
             if (await RepeatAsync(() => journal.AppendAsync(append)).ConfigureAwait(true) is { } after)
             {
                 stored.ForEach(next => Apply(_view, next));
@@ -185,19 +185,23 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     /// Returns the append of as many events as fit, and these events as a later activation will read them. The state is computed from
     /// those, so it cannot depend on anything that the serializer leaves out.
     /// </summary>
-    private (JournalAppend Append, List<TEvent> Stored) Prepare(JournalHead head, List<TEvent> events)
+    private async Task<(JournalAppend Append, List<TEvent> Stored)> PrepareAsync(JournalHead head, List<TEvent> events)
     {
-        BinaryData bytes = serializer.Serialize(events);
-        return bytes.Length > MaxAppendBytes && events.Count > 1
-            ? Prepare(head, events[..(events.Count / 2)])
-            : (journal.Prepare(head, events.Count, bytes.ToMemory()), serializer.Deserialize<List<TEvent>>(bytes));
+        WrittenState written = serializer.Write(events);
+        if (written.Bytes.Length > MaxAppendBytes && events.Count > 1)
+        {
+            return await PrepareAsync(head, events[..(events.Count / 2)]).ConfigureAwait(true);
+        }
+
+        await serializer.RequireRegisteredAsync(written.Classes, CancellationToken.None).ConfigureAwait(true);
+        return (journal.Prepare(head, events.Count, written.Bytes.ToMemory()), serializer.Deserialize<List<TEvent>>(written.Bytes));
     }
 
-    private IEnumerable<JournalAppend> AppendsOf(List<TEvent> log)
+    private async IAsyncEnumerable<JournalAppend> AppendsOfAsync(List<TEvent> log)
     {
         for (int done = 0; done < log.Count; )
         {
-            JournalAppend append = Prepare(new JournalHead(0, done, Revision: null), log[done..]).Append;
+            (JournalAppend append, _) = await PrepareAsync(new JournalHead(0, done, Revision: null), log[done..]).ConfigureAwait(true);
             done += append.Events;
             yield return append;
         }
@@ -208,7 +212,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         JournalHead head = await journal.ReadHeadAsync().ConfigureAwait(true);
         if (head.Revision is null && options.ContinueLogStorage && await former.ReadAsync().ConfigureAwait(true) is [_, ..] events)
         {
-            head = await journal.BeginWithAsync(AppendsOf(events)).ConfigureAwait(true);
+            head = await journal.BeginWithAsync(AppendsOfAsync(events)).ConfigureAwait(true);
         }
         else if (!_hasLoaded)
         {

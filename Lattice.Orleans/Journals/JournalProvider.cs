@@ -20,7 +20,7 @@ internal sealed class JournalProvider(
 ) : ILogViewAdaptorFactory
 {
     private readonly ConcurrentDictionary<Type, string> _codes = new();
-    private readonly StateSerializer _serializer = new(silo, options.GrainStorageSerializer, options.AllowLossyWrites);
+    private readonly StateSerializer _serializer = new(silo, options, options.GrainStorageSerializer, options.AllowLossyWrites);
 
     public bool UsesStorageProvider => false;
 

@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Orleans.Storage;
+using Lattice.Orleans.Serializers;
 
 namespace Lattice.Orleans.Journals;
 
@@ -17,7 +17,7 @@ internal sealed record AppendChain(JournalHead Head, int Start, HashSet<int> End
 /// they lie between the valid ones. The head names a valid append, and each valid one begins where the one before it ends. So the valid
 /// ones are found by going back from the head.
 /// </summary>
-internal sealed class JournalReader<TEvent>(GrainJournal journal, IGrainStorageSerializer serializer, GrainId grain)
+internal sealed class JournalReader<TEvent>(GrainJournal journal, StateSerializer serializer, GrainId grain)
 {
     /// <summary>Finds the appends with the events after a version.</summary>
     /// <exception cref="InvalidOperationException">One of them is missing or unreadable.</exception>
@@ -91,8 +91,11 @@ internal sealed class JournalReader<TEvent>(GrainJournal journal, IGrainStorageS
         }
     }
 
-    private async Task<List<TEvent>> ReadAsync(StoredAppend append) =>
-        serializer.Deserialize<List<TEvent>>(new BinaryData(await journal.ReadEventsAsync(append).ConfigureAwait(true)))!;
+    private async Task<List<TEvent>> ReadAsync(StoredAppend append)
+    {
+        var events = new BinaryData(await journal.ReadEventsAsync(append).ConfigureAwait(true));
+        return await serializer.ReadAsync<List<TEvent>>(events, CancellationToken.None).ConfigureAwait(true);
+    }
 
     private InvalidOperationException Missing(int version) =>
         new($"The event {version} of the grain {grain} is missing. Restore its records, or deactivate it if it was just restored.");

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Lattice.Orleans.Json;
 
@@ -15,6 +16,7 @@ internal sealed class CollectionFactory
     private readonly TypedItems _items;
     private readonly ConstructorInfo? _empty;
     private readonly MethodBase? _fromItems;
+    private readonly bool _isStack;
 
     /// <param name="type">Type of the collections.</param>
     /// <param name="key">Type of the keys; null unless it is a dictionary.</param>
@@ -26,6 +28,7 @@ internal sealed class CollectionFactory
         Type items = key is null ? typeof(TypedItems<>).MakeGenericType(value) : typeof(TypedPairs<,>).MakeGenericType(key, value);
         _items = (TypedItems)Activator.CreateInstance(items)!;
         IsWrapper = DerivesFrom("ReadOnly");
+        _isStack = DerivesFrom("Stack") || DerivesFrom("ConcurrentStack") || DerivesFrom("ImmutableStack");
         bool isFixed = type.IsArray || type.IsValueType || IsWrapper || DerivesFrom("Immutable") || DerivesFrom("Frozen");
         IsFillable = !isFixed && type.IsAssignableTo(typeof(ICollection<>).MakeGenericType(_item));
         _empty = IsFillable && !type.IsAbstract ? type.GetConstructor(Constructors, []) : null;
@@ -57,8 +60,8 @@ internal sealed class CollectionFactory
 
     public object PairOf(object key, object? value) => _items.PairOf(key, value);
 
-    /// <summary>Replaces the items of a collection that <see cref="IsFillable"/>.</summary>
-    public void Fill(object collection, List<object?> items) => _items.Fill(collection, items);
+    /// <summary>Replaces the items of a collection that <see cref="IsFillable"/>, and returns how many it has then.</summary>
+    public int Fill(object collection, List<object?> items) => _items.Fill(collection, items);
 
     /// <summary>If no constructor takes the comparer, the collection has the one that its class chooses.</summary>
     public object CreateEmpty(object? comparer)
@@ -83,7 +86,7 @@ internal sealed class CollectionFactory
         }
 
         // A stack lists its newest item first.
-        if (DerivesFrom("Stack") || DerivesFrom("ConcurrentStack") || DerivesFrom("ImmutableStack"))
+        if (_isStack)
         {
             items.Reverse();
         }
@@ -152,7 +155,7 @@ internal sealed class CollectionFactory
     {
         public abstract Array ToArray(List<object?> items);
 
-        public abstract void Fill(object collection, List<object?> items);
+        public abstract int Fill(object collection, List<object?> items);
 
         public virtual IEnumerable<(object Key, object? Value)> PairsOf(object dictionary) => throw new NotSupportedException();
 
@@ -163,11 +166,17 @@ internal sealed class CollectionFactory
     {
         public override Array ToArray(List<object?> items) => items.ConvertAll(Cast<T>).ToArray();
 
-        public override void Fill(object collection, List<object?> items)
+        [MethodImpl(Hot.Path)]
+        public override int Fill(object collection, List<object?> items)
         {
             var typed = (ICollection<T>)collection;
             typed.Clear();
-            items.ForEach(item => typed.Add(Cast<T>(item)));
+            foreach (object? item in items)
+            {
+                typed.Add(Cast<T>(item));
+            }
+
+            return typed.Count;
         }
 
         protected static TValue Cast<TValue>(object? value) => value is null ? default! : (TValue)value;

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace Lattice.Orleans.Json;
@@ -11,19 +12,19 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
     public object Read(JsonElement json, Metadata metadata, Initial initial)
     {
         JsonElement? members =
-            ExactNotes.Find(reader.Notes.Members, path) is { } noted && shape.Members is not null
+            ExactNotes.Find(reader.Objects.Notes.Members, path) is { } noted && shape.Members is not null
                 ? JsonElement.Parse(noted, ExactJson.Limits)
                 : null;
         if (members is not null && shape.HasItemsInMembers)
         {
-            return new ObjectReader(reader, shape.Members!, members.Value, path).Read(metadata.Id, initial);
+            return ReaderOf(members.Value).Read(metadata.Id, initial);
         }
 
         object collection =
             shape.Type.IsArray && shape.Type.GetArrayRank() > 1 ? ReadGrid(ItemsOf(json)) : ReadItems(json, metadata, initial);
         if (members is not null)
         {
-            new ObjectReader(reader, shape.Members!, members.Value, path).SetMembers(new Initial(collection, Twin: null));
+            ReaderOf(members.Value).SetMembers(new Initial(collection, Twin: null));
         }
 
         if (shape.Contract.OnDeserializedCallbacks is { Count: > 0 } callbacks)
@@ -37,11 +38,13 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
     private static JsonElement ItemsOf(JsonElement json) =>
         json.ValueKind == JsonValueKind.Array ? json : json.GetProperty(Metadata.ItemsName);
 
+    private ObjectReader ReaderOf(JsonElement members) => new(reader, shape.Members!, reader.Match(members, shape.Members!), path);
+
     private object ReadItems(JsonElement json, Metadata metadata, Initial initial)
     {
         object? initialComparer = initial.Value is null ? null : Comparers.Of(initial.Value);
-        object? comparer = Comparers.Create(ExactNotes.Find(reader.Notes.Comparers, path), initialComparer);
-        bool isReused = shape.IsFillable && reader.Objects.CanReuse(initial, shape.Type) && Equals(comparer, initialComparer);
+        object? comparer = Comparers.Create(ExactNotes.Find(reader.Objects.Notes.Comparers, path), initialComparer);
+        bool isReused = shape.IsFillable && Equals(comparer, initialComparer) && reader.Objects.TryReuse(initial, shape.Type);
         if (!isReused && !shape.Factory.CanCreateEmpty)
         {
             return shape.Factory.Create(ReadContent(json, metadata), comparer);
@@ -53,15 +56,28 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
         List<object?> items = ReadContent(json, metadata);
         if (reader.Objects.HasCycle && ComparesObjects(collection))
         {
-            reader.Objects.Postpone(() => shape.Factory.Fill(collection, items));
+            reader.Objects.Postpone(() => Fill(collection, items, metadata));
         }
         else
         {
-            shape.Factory.Fill(collection, items);
+            Fill(collection, items, metadata);
         }
 
         reader.Objects.Finish(collection);
         return collection;
+    }
+
+    /// <summary>Another version may have stored a list where this one has a set.</summary>
+    private void Fill(object collection, List<object?> items, Metadata metadata)
+    {
+        int count = shape.Factory.Fill(collection, items);
+        if (count < items.Count && metadata.Type is { } stored && reader.Shapes.Names.Resolve(stored) is { } type && type != shape.Type)
+        {
+            throw new InvalidOperationException(
+                $"A {TypeNames.InCode(type)} with repeated items is stored where the state now has a {TypeNames.InCode(shape.Type)}. Run "
+                    + "the version that has written it, or add a conversion of that member with ConfigureLatticeClass."
+            );
+        }
     }
 
     /// <summary>A set or dictionary may hash or sort by members that an object within a cycle does not have yet.</summary>
@@ -72,7 +88,7 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
     {
         if (shape.Keys is not { } keys)
         {
-            return [.. ItemsOf(json).EnumerateArray().Select((item, index) => ReadItem(item, index, _items))];
+            return ReadList(ItemsOf(json));
         }
 
         JsonProperty[] pairs = [.. json.EnumerateObject().Skip(metadata.Count)];
@@ -87,8 +103,21 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
         return [.. pairs.Select(pair => ReadPair(JsonText.NameOf(pair), pair.Value, keys))];
     }
 
+    [MethodImpl(Hot.Path)]
+    private List<object?> ReadList(JsonElement json)
+    {
+        var items = new List<object?>(json.GetArrayLength());
+        foreach (JsonElement item in json.EnumerateArray())
+        {
+            items.Add(ReadItem(item, items.Count, _items));
+        }
+
+        return items;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private object? ReadItem(JsonElement json, int index, Position at) =>
-        reader.Read(json, at, initial: default, ExactNotes.Below(path, index));
+        reader.Read(json, at, initial: default, path is null ? null : ExactNotes.Below(path, index));
 
     private object ReadPair(string name, JsonElement value, DictionaryKeys keys) =>
         shape.Factory.PairOf(keys.Parse(name), reader.Read(value, _items, initial: default, ExactNotes.Below(path, name)));

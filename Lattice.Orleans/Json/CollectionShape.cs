@@ -6,25 +6,25 @@ namespace Lattice.Orleans.Json;
 /// <summary>An array, list, set or dictionary.</summary>
 internal sealed class CollectionShape : TypeShape
 {
-    private readonly Position _items;
-
     /// <param name="contract">Describes the type.</param>
     /// <param name="key">Type of the keys; null unless it is a dictionary.</param>
     /// <param name="value">Type of the items, or of a dictionary's values.</param>
-    public CollectionShape(JsonContainerContract contract, Type? key, Type value)
+    /// <param name="changes">The changes of its members.</param>
+    public CollectionShape(JsonContainerContract contract, Type? key, Type value, ClassChanges changes)
         : base(contract.UnderlyingType)
     {
         Contract = contract;
-        _items = new Position(value, contract.ItemConverter);
+        Items = new Position(value, contract.ItemConverter);
         Keys = key is null ? null : new DictionaryKeys(key);
         Factory = new CollectionFactory(Type, key, value);
         IsFillable = Factory.IsFillable;
         bool isCreatedFromItems =
             contract is JsonArrayContract { HasParameterizedCreator: true } or JsonDictionaryContract { HasParameterizedCreator: true };
         HasId = IsFillable && contract.DefaultCreator is not null && !isCreatedFromItems;
+        IsExact = Factory.CanCreate && Keys is not { HasOwnConversion: true } && (Type.IsArray || StateMember.IsOfDotNet(Type));
         if (Array.Exists(StateMember.Of(Type), member => member.HasId))
         {
-            Members = new ObjectShape(Type, contract: null);
+            Members = new ObjectShape(Type, contract: null, changes);
             HasItemsInMembers = !StateMember
                 .WithBaseClasses(Type)
                 .Any(owner => StateMember.IsOfDotNet(owner) && owner.IsAssignableTo(typeof(IEnumerable)));
@@ -33,10 +33,18 @@ internal sealed class CollectionShape : TypeShape
 
     public JsonContainerContract Contract { get; }
 
+    /// <summary>The position of the items or values, unless an attribute of the member names a converter.</summary>
+    public Position Items { get; }
+
+    public bool IsSet => Type.GetInterfaces().Append(Type).Any(type => type.Name is "ISet`1" or "IReadOnlySet`1" or "IImmutableSet`1");
+
     /// <summary>Null unless it is a dictionary.</summary>
     public DictionaryKeys? Keys { get; }
 
     public CollectionFactory Factory { get; }
+
+    /// <summary>Whether it is certain to come back if its items do.</summary>
+    public bool IsExact { get; }
 
     /// <summary>Whether items can be added to an existing one.</summary>
     public bool IsFillable { get; }
@@ -51,6 +59,5 @@ internal sealed class CollectionShape : TypeShape
     public bool HasItemsInMembers { get; }
 
     /// <summary>Returns the position of the items, or of a dictionary's values.</summary>
-    public Position ItemsAt(Position position) =>
-        position.ItemConverter is { } converter ? new Position(_items.Declared, converter) : _items;
+    public Position ItemsAt(Position position) => position.ItemConverter is { } converter ? new Position(Items.Declared, converter) : Items;
 }

@@ -5,7 +5,7 @@ namespace Lattice.Orleans.Json;
 
 /// <summary>
 /// Finds a value that is lost when a stored state is read and written again, because the class has no member for it. It compares the two
-/// texts, so it works with every serializer that writes JSON.
+/// texts, so it works with every chosen serializer that writes JSON.
 /// </summary>
 internal static class DroppedMembers
 {
@@ -29,11 +29,6 @@ internal static class DroppedMembers
             return null;
         }
 
-        ILookup<string, string> storedIds = MemberIds
-            .In(stored)
-            .Where(next => next.Id != "")
-            .ToLookup(next => JsonText.NameOf(next.Member), next => next.Id);
-        ILookup<string, JsonElement> byId = MemberIds.In(rewritten).ToLookup(next => next.Id, next => next.Member.Value);
         ILookup<string, JsonElement> byName = rewritten.EnumerateObject().ToLookup(JsonText.NameOf, member => member.Value);
         ILookup<string, JsonElement> bySimilarName = rewritten
             .EnumerateObject()
@@ -45,10 +40,7 @@ internal static class DroppedMembers
                 continue;
             }
 
-            JsonElement kept = byName[name]
-                .Concat(bySimilarName[JsonMember.Simplify(name)])
-                .Concat(storedIds[name].SelectMany(id => byId[id]))
-                .FirstOrDefault();
+            JsonElement kept = byName[name].Concat(bySimilarName[JsonMember.Simplify(name)]).FirstOrDefault();
             if ((kept.ValueKind == JsonValueKind.Undefined ? "" : Find(value, kept)) is { } below)
             {
                 return name == Metadata.ItemsName ? below : $".{name}{below}";
@@ -59,13 +51,21 @@ internal static class DroppedMembers
     }
 
     /// <summary>Serializers differ in whether they write the other values.</summary>
-    private static bool HasContent(JsonElement value) =>
+    public static bool HasContent(JsonElement value) =>
         value.ValueKind switch
         {
             JsonValueKind.Null or JsonValueKind.False => false,
             JsonValueKind.Number => !value.TryGetDouble(out double number) || number != 0,
             JsonValueKind.String => !JsonMarshal.GetRawUtf8Value(value).SequenceEqual("\"\""u8),
             JsonValueKind.Array => value.GetArrayLength() > 0,
-            _ => true,
+            _ => !IsEmptyCollection(value),
         };
+
+    public static bool IsEmptyCollection(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Object
+        && Metadata.Of(value) is { Type: not null } metadata
+        && value.EnumerateObject().Skip(metadata.Count).All(IsEmptyItems);
+
+    private static bool IsEmptyItems(JsonProperty member) =>
+        member.NameEquals(Metadata.ItemsName) && member.Value.ValueKind == JsonValueKind.Array && member.Value.GetArrayLength() == 0;
 }

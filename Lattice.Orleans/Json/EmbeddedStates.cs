@@ -20,10 +20,10 @@ internal abstract class EmbeddedStates
         return (EmbeddedStates)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(state ?? typeof(object)), state, serializer)!;
     }
 
-    public string Write(object state)
+    public ReadOnlySpan<byte> Write(object state)
     {
         BinaryData bytes = Serialize(state);
-        return IsJsonObject(bytes) ? bytes.ToString() : $"\"{Convert.ToBase64String(bytes)}\"";
+        return IsJsonObject(bytes) ? bytes : JsonText.Encode($"\"{Convert.ToBase64String(bytes)}\"");
     }
 
     public object? Read(JsonElement json) =>

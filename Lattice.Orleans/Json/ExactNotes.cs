@@ -44,6 +44,11 @@ internal sealed class ExactNotes
 
     public static ExactNotes Of(JsonElement root)
     {
+        if (Metadata.Of(root).Id != Metadata.RootId)
+        {
+            return new ExactNotes();
+        }
+
         string id = root.EnumerateObject().First().Value.GetString()!;
         if (id.Length > Metadata.RootId.Length)
         {

@@ -1,90 +1,242 @@
-using System.Collections;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
 namespace Lattice.Orleans.Json;
 
 /// <summary>Writes one state as <see cref="ExactJson"/>.</summary>
-/// <param name="shapes">The shapes of the types.</param>
-/// <param name="embedded">Set for Orleans' own data. That gets no types and ids that it can do without.</param>
-internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
+internal sealed class ExactWriter
 {
-    private static readonly string NameOfBytes = TypeNames.Format(typeof(byte[]));
+    // Stands for Metadata.RootId. All other objects are numbered from 1 on.
+    private const int RootId = 0;
 
-    private readonly ExactNotes _notes = new() { HasEmbeddedStates = embedded is not null };
-    private readonly Dictionary<object, string> _written = new(ReferenceEqualityComparer.Instance);
-    private readonly List<(string? Name, int Index)> _path = [];
-    private JsonWriter _json = null!;
-    private JsonSerializer? _orleans;
+    private readonly Dictionary<object, int> _written = new(ReferenceEqualityComparer.Instance);
+    private readonly CollectionWriter _collections;
+    private Newtonsoft.Json.JsonSerializer? _orleans;
+    private ObjectShape? _lastClass;
     private int _lastId;
 
+    /// <param name="shapes">The shapes of the types.</param>
+    /// <param name="embedded">Set for Orleans' own data. That gets no types and ids that it can do without.</param>
+    /// <param name="state">The type of the application's states within it, see <see cref="StateScopes"/>.</param>
+    /// <param name="placements">By path, the kept members of the objects that have replaced those which were read.</param>
+    public ExactWriter(TypeShapes shapes, EmbeddedStates? embedded, Type state, Dictionary<string, KeptMembers?>? placements = null)
+    {
+        (Shapes, Embedded) = (shapes, embedded);
+        Notes = new ExactNotes { HasEmbeddedStates = embedded is not null };
+        Kept = new KeptWriter(this, state, placements);
+        _collections = new CollectionWriter(this);
+    }
+
+    public TypeShapes Shapes { get; }
+
+    public EmbeddedStates? Embedded { get; }
+
+    public ExactNotes Notes { get; }
+
+    public KeptWriter Kept { get; }
+
+    public JsonOutput Json { get; private set; } = null!;
+
+    public ValuePath Path { get; } = new();
+
     /// <summary>Whether only reading the JSON can show that it has all of the state.</summary>
-    public bool IsDoubtful { get; private set; }
+    public bool IsDoubtful { get; set; }
 
-    public string Write(object? state, Type declared)
+    /// <summary>The classes of the application that the state contains.</summary>
+    public HashSet<ObjectShape> Classes { get; } = [];
+
+    /// <summary>The result may lie in the buffer, whose former content it replaces.</summary>
+    public ReadOnlyMemory<byte> Write(object? state, Type declared, JsonOutput buffer)
     {
-        string json = Capture(() => WriteValue(state, new Position(declared)));
-        TypeShape? root = state is null ? null : shapes.Of(state.GetType());
-        if (root is ValueShape or null || !json.StartsWith('{'))
+        Json = buffer;
+        Json.Remove(start: 0, Json.Written.Length);
+        WriteValue(state, new Position(declared));
+        TypeShape? root = state is null ? null : Shapes.Of(state.GetType());
+        if (root is ValueShape or null || Json.Written[0] != '{')
         {
-            IsDoubtful |= !_notes.IsEmpty;
-            return json;
+            IsDoubtful |= !Notes.IsEmpty;
+        }
+        else if (root is CollectionShape)
+        {
+            byte[] id = JsonOutput.Member(Metadata.IdName, Metadata.RootId + (Notes.IsEmpty ? "" : Notes.Encode()));
+            Json.Insert(start: 1, [.. id, (byte)',']);
+        }
+        else if (!Notes.IsEmpty)
+        {
+            Json.Insert(Json.Written.Length - 1, [(byte)',', .. JsonOutput.Label(ExactNotes.Name), .. JsonText.Encode(Notes.Encode())]);
         }
 
-        if (root is CollectionShape)
-        {
-            string id = JsonConvert.ToString(Metadata.RootId + (_notes.IsEmpty ? "" : _notes.Encode()));
-            return $"{{\"{Metadata.IdName}\":{id},{json.AsSpan(1)}";
-        }
-
-        return _notes.IsEmpty ? json : $"{json.AsSpan(0, json.Length - 1)},\"{ExactNotes.Name}\":{_notes.Encode()}}}";
+        return Json.Memory;
     }
 
-    private string Capture(Action write)
+    /// <summary>Returns the JSON that an action writes, for a note.</summary>
+    public string Capture(Action write)
     {
-        JsonWriter outer = _json;
-        using var text = new StringWriter(CultureInfo.InvariantCulture);
-        using var json = new JsonTextWriter(text);
-        _json = json;
+        JsonOutput outer = Json;
+        using var output = new JsonOutput();
+        Json = output;
         write();
-        _json = outer;
-        return text.ToString();
+        Json = outer;
+        return System.Text.Encoding.UTF8.GetString(output.Written);
     }
 
-    private void WriteBelow(string? name, int index, object? value, Position position)
+    /// <summary>Writes the value of a member or key, or else the item with an index.</summary>
+    [MethodImpl(Hot.Path)]
+    public void WriteBelow(string? name, int index, object? value, Position position)
     {
-        if (_path.Count == ExactJson.MaxDepth)
+        if (IsDeclaredScalar(value, position) && Scalars.TryWrite(Json, value!, ((ValueShape)position.Shape!).Kind))
         {
-            throw new NotSupportedException($"The state has more than {ExactJson.MaxDepth} levels of objects. Keep them in a list.");
+            return;
         }
 
-        _path.Add((name, index));
+        Path.Enter(name, index);
         WriteValue(value, position);
-        _path.RemoveAt(_path.Count - 1);
+        Path.Leave();
     }
 
-    private void WriteValue(object? value, Position position)
+    [MethodImpl(Hot.Path)]
+    public void WriteValue(object? value, Position position)
     {
         // Orleans' converter cannot read the default id.
         if (value is null || (value is GrainId { IsDefault: true } && position.Declared == typeof(GrainId)))
         {
-            _json.WriteNull();
-            return;
+            Json.WriteNull();
         }
-
-        if (position.Type == embedded?.Type)
+        else if (Embedded is not null && position.Type == Embedded.Type)
         {
-            _json.WriteRawValue(embedded.Write(value));
+            Json.Write(Embedded.Write(value));
+        }
+        else if (Kept.States.TryBegin(position))
+        {
+            WriteByShape(value, position);
+            Kept.States.End(value, Path.ToString());
+        }
+        else
+        {
+            WriteByShape(value, position);
+        }
+    }
+
+    /// <summary>Writes the members of an object, and those that it keeps for other versions.</summary>
+    [MethodImpl(Hot.Path)]
+    public void WriteMembers(object owner, ObjectShape shape)
+    {
+        NoteClass(shape);
+        KeptMembers? kept = shape.HasKeptMembers ? Kept.Find(owner, shape) : null;
+        List<JsonMember>? skipped = null;
+        foreach (JsonMember member in shape.Members)
+        {
+            bool isWanted = member.IsWritten?.Invoke(owner) != false && kept?.Has(member.Name) != true;
+            object? value = isWanted ? member.GetValue(owner) : null;
+            if (!isWanted || (member.IsView && !IsWorthWriting(owner, member, value)))
+            {
+                (skipped ??= []).Add(member);
+            }
+            else if (IsUnreadableDefault(value, member.Position))
+            {
+                Json.BeginMember(member.IsHidden ? member.Name : JsonMember.HiddenMark + member.Name);
+                Json.WriteNull();
+            }
+            else
+            {
+                Json.BeginMember(member.Label);
+                WriteBelow(member.Name, 0, value, member.Position);
+            }
+        }
+
+        if (shape.EncodedIds is { } ids && Embedded is null)
+        {
+            Json.BeginMember("\"$ids\":"u8);
+            Json.Write(skipped is null ? ids : shape.EncodeIdsWithout(skipped));
+        }
+
+        if (kept is not null)
+        {
+            Kept.Write(kept);
+        }
+    }
+
+    /// <summary>Lets later places refer to an object. Returns false for the root, whose id is fixed.</summary>
+    [MethodImpl(Hot.Path)]
+    public bool Register(object value, out int id)
+    {
+        id = _written[value] = Path.IsRoot && _written.Count == 0 ? RootId : NewId();
+        return id != RootId;
+    }
+
+    public int NewId() => ++_lastId;
+
+    [MethodImpl(Hot.Path)]
+    public void WriteId(int id)
+    {
+        Json.BeginMember("\"$id\":"u8);
+        WriteIdText(id);
+    }
+
+    public void WriteReference(int id)
+    {
+        Json.Write("{\"$ref\":"u8);
+        WriteIdText(id);
+        Json.Write('}');
+    }
+
+    [MethodImpl(Hot.Path)]
+    public void WriteType(TypeShape shape, Position position)
+    {
+        bool isDeclared = shape.Type == position.Type;
+        if (isDeclared && Embedded is not null)
+        {
             return;
         }
 
-        TypeShape shape = shapes.Of(value.GetType());
+        Json.BeginMember(shape.TypeMember ??= JsonOutput.Member(Metadata.TypeName, Shapes.Names.NameOf(shape)));
+        if (!isDeclared || shape is ObjectShape { Changes.Generation: > 0 })
+        {
+            NoteAlias(shape, isDeclared);
+        }
+    }
+
+    private void NoteAlias(TypeShape shape, bool isDeclared)
+    {
+        string name = Shapes.Names.NameOf(shape);
+        if (isDeclared)
+        {
+            (Notes.Aliases ??= []).TryAdd(name, TypeNames.AliasOfDeclared(name));
+        }
+        else
+        {
+            (Notes.Aliases ??= [])[name] = Shapes.Names.AliasOf(shape);
+        }
+    }
+
+    [MethodImpl(Hot.Path)]
+    private void WriteIdText(int id)
+    {
+        if (id == RootId)
+        {
+            Json.WriteText(Metadata.RootId);
+        }
+        else
+        {
+            Json.WriteQuoted(id);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsDeclaredScalar(object? value, Position position) =>
+        value is not null && Shapes.At(position) is ValueShape && position.Converter is null && Embedded is null;
+
+    [MethodImpl(Hot.Path)]
+    private void WriteByShape(object value, Position position)
+    {
+        TypeShape shape = value.GetType() == position.Type ? Shapes.At(position) : Shapes.Of(value.GetType());
         if (shape is ValueShape || HasConverter(position))
         {
             WriteWhole(value, shape, position);
         }
-        else if (_written.TryGetValue(value, out string? id))
+        else if (_written.TryGetValue(value, out int id))
         {
             WriteReference(id);
         }
@@ -94,149 +246,109 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         }
         else
         {
-            WriteCollection(value, (CollectionShape)shape, position);
+            _collections.Write(value, (CollectionShape)shape, position);
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool HasConverter(Position position) =>
-        position.Converter is not null || shapes.Of(position.Type) is ValueShape { HasConverter: true };
+        position.Converter is not null || Shapes.At(position) is ValueShape { HasConverter: true };
 
     private void WriteWhole(object value, TypeShape shape, Position position)
     {
+        IsDoubtful |= shape is not ValueShape { IsExact: true } || (position.Converter is not null && value is not Enum);
         if (shape.Type != position.Type && value is not (string or bool or long) && !HasConverter(position))
         {
-            (_notes.Types ??= [])[Path()] = shapes.Names.AliasOf(shape.Type);
+            (Notes.Types ??= [])[Path.ToString()] = Shapes.Names.AliasOf(shape.Type);
         }
 
         if (position.Converter is { CanWrite: true } converter)
         {
-            converter.WriteJson(_json, value, Orleans());
+            WriteByOrleans(json => converter.WriteJson(json, value, Orleans()));
         }
-        else if (shape is not ValueShape { HasConverter: false })
+        else if (shape is not ValueShape { HasConverter: false } scalar)
         {
-            Orleans().Serialize(_json, value, position.Declared);
+            WriteByOrleans(json => Orleans().Serialize(json, value, position.Declared));
         }
-        else if (value is byte[] bytes)
+        else if (!Scalars.TryWrite(Json, value, scalar.Kind))
         {
-            WriteBytes(bytes);
-        }
-        else if (value is decimal number)
-        {
-            // The writer would turn 1 into 1.0.
-            _json.WriteRawValue(number.ToString(CultureInfo.InvariantCulture));
-        }
-        else
-        {
-            _json.WriteValue(value);
+            WriteByOrleans(json => json.WriteValue(value));
         }
     }
 
-    /// <summary>Orleans' JSON serializer writes the same, but formats the name of the type each time.</summary>
-    private void WriteBytes(byte[] bytes)
+    private void WriteByOrleans(Action<JsonWriter> write)
     {
-        _json.WriteStartObject();
-        WriteMetadata(Metadata.TypeName, NameOfBytes);
-        _json.WritePropertyName(Metadata.ValueName, escape: false);
-        _json.WriteValue(bytes);
-        _json.WriteEndObject();
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        using var json = new JsonTextWriter(text);
+        write(json);
+        Json.Write(JsonText.Encode(text.ToString()));
     }
 
-    private JsonSerializer Orleans()
+    private Newtonsoft.Json.JsonSerializer Orleans()
     {
-        _orleans ??= shapes.CreateSerializer();
+        _orleans ??= Shapes.CreateSerializer();
         _orleans.ReferenceResolver = new OwnReferences(this);
         return _orleans;
     }
 
-    private void WriteReference(string id)
-    {
-        _json.WriteStartObject();
-        WriteMetadata(Metadata.ReferenceName, id);
-        _json.WriteEndObject();
-    }
-
+    [MethodImpl(Hot.Path)]
     private void WriteObject(object value, ObjectShape shape, Position position)
     {
-        IsDoubtful |= shape.IsOpaque;
-        ObjectShape.Notify(shape.Contract?.OnSerializingCallbacks, value);
-        _json.WriteStartObject();
-        if (_path.Count == 0 || (!shape.Type.IsValueType && embedded is null))
+        if (shape.HasCallbacks)
         {
-            WriteMetadata(Metadata.IdName, Register(value));
+            ObjectShape.Notify(shape.Contract!.OnSerializingCallbacks, value);
+        }
+
+        Json.Write('{');
+        if (Path.IsRoot || (value is not ValueType && Embedded is null))
+        {
+            Register(value, out int id);
+            WriteId(id);
         }
 
         WriteType(shape, position);
         WriteMembers(value, shape);
-        foreach ((object name, object? extra) in shape.Contract?.ExtensionDataGetter?.Invoke(value) ?? [])
+        if (shape.Contract?.ExtensionDataGetter is { } extras)
         {
-            _json.WritePropertyName(name.ToString()!);
-            Orleans().Serialize(_json, extra);
+            WriteExtensionData(extras(value) ?? []);
         }
 
-        _json.WriteEndObject();
-        ObjectShape.Notify(shape.Contract?.OnSerializedCallbacks, value);
+        Json.Write('}');
+        if (shape.HasCallbacks)
+        {
+            ObjectShape.Notify(shape.Contract!.OnSerializedCallbacks, value);
+        }
     }
 
-    private string Register(object value) => _written[value] = NewId();
-
-    private string NewId() =>
-        _path.Count == 0 && _written.Count == 0 ? Metadata.RootId : (++_lastId).ToString(CultureInfo.InvariantCulture);
-
-    private void WriteType(TypeShape shape, Position position)
+    private void WriteExtensionData(IEnumerable<KeyValuePair<object, object>> extras)
     {
-        if (shape.Type == position.Type && embedded is not null)
+        foreach ((object name, object? extra) in extras)
+        {
+            Json.BeginMember(name.ToString()!);
+            WriteByOrleans(json => Orleans().Serialize(json, extra));
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void NoteClass(ObjectShape shape)
+    {
+        if (shape == _lastClass)
         {
             return;
         }
 
-        string name = shapes.Names.NameOf(shape.Type);
-        WriteMetadata(Metadata.TypeName, name);
-        if (shape.Type != position.Type)
+        _lastClass = shape;
+        IsDoubtful |= !shape.IsExact;
+        if (shape.IsOfApplication)
         {
-            (_notes.Aliases ??= [])[name] = shapes.Names.AliasOf(shape.Type);
-        }
-    }
-
-    private void WriteMetadata(string name, string value)
-    {
-        _json.WritePropertyName(name, escape: false);
-        _json.WriteValue(value);
-    }
-
-    private void WriteMembers(object owner, ObjectShape shape)
-    {
-        List<JsonMember>? skipped = null;
-        foreach (JsonMember member in shape.Members)
-        {
-            bool isWanted = member.IsWritten?.Invoke(owner) != false;
-            object? value = isWanted ? member.GetValue(owner) : null;
-            if (!isWanted || (member.IsView && !IsWorthWriting(owner, member, value)))
-            {
-                (skipped ??= []).Add(member);
-                continue;
-            }
-
-            if (IsUnreadableDefault(value, member.Position))
-            {
-                _json.WritePropertyName(member.IsHidden ? member.Name : JsonMember.HiddenMark + member.Name);
-                _json.WriteNull();
-                continue;
-            }
-
-            _json.WritePropertyName(member.Name);
-            WriteBelow(member.Name, 0, value, member.Position);
-        }
-
-        if (shape.Ids.Length > 0 && embedded is null)
-        {
-            WriteMetadata(MemberIds.Name, skipped is null ? shape.Ids : MemberIds.Encode(shape.Members.Except(skipped)));
+            Classes.Add(shape);
         }
     }
 
     /// <summary>A computed number or text helps a reader of the JSON. Any other view is written only if it can be restored.</summary>
     private bool IsWorthWriting(object owner, JsonMember view, object? value)
     {
-        TypeShape? shape = value is null ? null : shapes.Of(value.GetType());
+        TypeShape? shape = value is null ? null : Shapes.Of(value.GetType());
         if (shape is null or ValueShape || HasConverter(view.Position))
         {
             return shape is not null || view.Field is not null;
@@ -252,6 +364,7 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
     }
 
     /// <summary>Orleans' JSON serializer omits these, so its converters and the constructors of structs may fail for them.</summary>
+    [MethodImpl(Hot.Path)]
     private bool IsUnreadableDefault(object? value, Position position)
     {
         if (value is null)
@@ -259,155 +372,12 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
             return HasConverter(position);
         }
 
-        return position.Declared == position.Type
-            && position.Type is { IsValueType: true, IsPrimitive: false, IsEnum: false }
-            && shapes.Of(position.Type) is not ValueShape { HasConverter: false } and var shape
+        TypeShape shape = Shapes.At(position);
+        return position.IsStruct
+            && shape is not ValueShape { HasConverter: false }
+            && position.Type is { IsPrimitive: false, IsEnum: false }
             && shape.IsDefault(value);
     }
-
-    private void WriteCollection(object collection, CollectionShape shape, Position position)
-    {
-        if (!position.Type.IsAssignableFrom(shape.Type))
-        {
-            throw new NotSupportedException($"A {position.Type} cannot be created again. Declare '{Path()}' as a list or dictionary.");
-        }
-
-        if (shape.IsDefault(collection))
-        {
-            _json.WriteNull();
-            return;
-        }
-
-        IsDoubtful |= !shape.Factory.CanCreate || shape.Keys is { HasOwnConversion: true };
-        ObjectShape.Notify(shape.Contract.OnSerializingCallbacks, collection);
-        if (embedded is not null && shape.Keys is null && shape.Type == position.Type && _path.Count > 0)
-        {
-            WriteItems(collection, shape.ItemsAt(position));
-        }
-        else
-        {
-            WriteWithMetadata(collection, shape, position);
-        }
-
-        NoteComparer(collection);
-        NoteMembers(collection, shape);
-        ObjectShape.Notify(shape.Contract.OnSerializedCallbacks, collection);
-    }
-
-    private void WriteWithMetadata(object collection, CollectionShape shape, Position position)
-    {
-        _json.WriteStartObject();
-        if (shape.HasId && embedded is null && Register(collection) is not Metadata.RootId and var id)
-        {
-            WriteMetadata(Metadata.IdName, id);
-        }
-
-        WriteType(shape, position);
-        if (shape.Keys is { } keys)
-        {
-            WritePairs([.. shape.Factory.PairsOf(collection)], keys, shape.ItemsAt(position));
-        }
-        else
-        {
-            _json.WritePropertyName(Metadata.ItemsName, escape: false);
-            WriteItems(collection, shape.ItemsAt(position));
-        }
-
-        _json.WriteEndObject();
-    }
-
-    private void WriteItems(object collection, Position position)
-    {
-        if (collection is Array { Rank: > 1 } grid)
-        {
-            WriteRows(grid, indexes: [], position);
-            return;
-        }
-
-        _json.WriteStartArray();
-        int index = 0;
-        foreach (object? item in (IEnumerable)collection)
-        {
-            WriteBelow(name: null, index++, item, position);
-        }
-
-        _json.WriteEndArray();
-    }
-
-    private void WriteRows(Array grid, int[] indexes, Position position)
-    {
-        IsDoubtful |= grid.Length == 0;
-        _json.WriteStartArray();
-        for (int i = 0; i < grid.GetLength(indexes.Length); i++)
-        {
-            if (indexes.Length == grid.Rank - 1)
-            {
-                WriteBelow(name: null, i, grid.GetValue([.. indexes, i]), position);
-                continue;
-            }
-
-            _path.Add((null, i));
-            WriteRows(grid, [.. indexes, i], position);
-            _path.RemoveAt(_path.Count - 1);
-        }
-
-        _json.WriteEndArray();
-    }
-
-    private void WritePairs(List<(object Key, object? Value)> pairs, DictionaryKeys keys, Position values)
-    {
-        if (pairs.TrueForAll(pair => keys.HasName(pair.Key)))
-        {
-            foreach ((object key, object? value) in pairs)
-            {
-                string name = keys.NameOf(key);
-                _json.WritePropertyName(name);
-                WriteBelow(name, 0, value, values);
-            }
-
-            return;
-        }
-
-        // Keys and values alternate.
-        _json.WritePropertyName(Metadata.ItemsName, escape: false);
-        _json.WriteStartArray();
-        foreach ((int index, (object key, object? value)) in pairs.Index())
-        {
-            WriteBelow(name: null, 2 * index, key, keys.Position);
-            WriteBelow(name: null, (2 * index) + 1, value, values);
-        }
-
-        _json.WriteEndArray();
-    }
-
-    private void NoteComparer(object collection)
-    {
-        if (Comparers.Of(collection) is { } comparer)
-        {
-            string name = Comparers.NameOf(comparer);
-            (_notes.Comparers ??= [])[Path()] = name;
-            IsDoubtful |= name == Comparers.Initial;
-        }
-    }
-
-    private void NoteMembers(object collection, CollectionShape shape)
-    {
-        if (shape.Members is not { } members)
-        {
-            return;
-        }
-
-        string json = Capture(() =>
-        {
-            _json.WriteStartObject();
-            WriteMembers(collection, members);
-            _json.WriteEndObject();
-        });
-        (_notes.Members ??= [])[Path()] = System.Text.Encoding.UTF8.GetString(JsonText.Encode(json));
-    }
-
-    private string Path() =>
-        _path.Aggregate("", (path, step) => (step.Name is null ? ExactNotes.Below(path, step.Index) : ExactNotes.Below(path, step.Name))!);
 
     /// <summary>Numbers the objects within one <see cref="ValueShape"/>. It refers to nothing outside, so it can be read alone.</summary>
     private sealed class OwnReferences(ExactWriter writer) : IReferenceResolver
@@ -415,7 +385,7 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         private readonly Dictionary<object, string> _ids = new(ReferenceEqualityComparer.Instance);
 
         public string GetReference(object context, object value) =>
-            _ids.TryGetValue(value, out string? id) ? id : _ids[value] = (++writer._lastId).ToString(CultureInfo.InvariantCulture);
+            _ids.TryGetValue(value, out string? id) ? id : _ids[value] = writer.NewId().ToString(CultureInfo.InvariantCulture);
 
         public bool IsReferenced(object context, object value) => _ids.ContainsKey(value);
 

@@ -3,12 +3,17 @@ using System.Reflection;
 namespace Lattice.Orleans.Json;
 
 /// <summary>A member of a stored object.</summary>
-internal sealed class JsonMember
+internal sealed class JsonMember(string name)
 {
     /// <summary>Begins the name of a member that Orleans' JSON serializer does not know, and therefore skips.</summary>
     public const char HiddenMark = '#';
 
-    public required string Name { get; init; }
+    public string Name { get; } = name;
+
+    /// <summary>The name with its quotes and the colon.</summary>
+    public byte[] Label { get; } = JsonOutput.Label(name);
+
+    public ReadOnlySpan<byte> EncodedName => Label.AsSpan(1, Label.Length - 3);
 
     public required Position Position { get; init; }
 
@@ -31,8 +36,17 @@ internal sealed class JsonMember
     /// <summary>Null if it is always written.</summary>
     public Predicate<object>? IsWritten { get; init; }
 
+    /// <summary>Whether it is a view without a field of its own.</summary>
+    public bool IsComputed => IsView && Field is null;
+
     public bool IsHidden => Name.StartsWith(HiddenMark);
 
     /// <summary>Returns the name that a member keeps when it becomes a private field, apart from its case.</summary>
     public static string Simplify(string name) => name.TrimStart(HiddenMark, '_');
+
+    public static bool AreSimilar(string first, string second) =>
+        first.AsSpan().TrimStart("#_").Equals(second.AsSpan().TrimStart("#_"), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Returns a stored name as the application writes it.</summary>
+    public static string Declared(string name) => name.TrimStart(HiddenMark);
 }

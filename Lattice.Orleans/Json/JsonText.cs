@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -38,10 +39,16 @@ internal static class JsonText
         return Encoding.UTF8.GetBytes(escaped.ToString());
     }
 
+    [MethodImpl(Hot.Path)]
     public static string Of(JsonElement text) => Decode(JsonMarshal.GetRawUtf8Value(text)[1..^1]);
 
     public static string NameOf(JsonProperty member) => Decode(JsonMarshal.GetRawUtf8PropertyName(member));
 
     // Regular expressions have all escapes of JSON, and accept any character.
-    private static string Decode(ReadOnlySpan<byte> escaped) => Regex.Unescape(Encoding.UTF8.GetString(escaped));
+    [MethodImpl(Hot.Path)]
+    private static string Decode(ReadOnlySpan<byte> escaped)
+    {
+        string text = Encoding.UTF8.GetString(escaped);
+        return escaped.Contains((byte)'\\') ? Regex.Unescape(text) : text;
+    }
 }

@@ -5,71 +5,66 @@ using System.Text.Json;
 namespace Lattice.Orleans.Json;
 
 /// <summary>Reads one object. A member that is not stored, because the class has got it since, keeps its initial value.</summary>
-internal sealed class ObjectReader
+internal readonly struct ObjectReader
 {
     private readonly ExactReader _reader;
     private readonly ObjectShape _shape;
+    private readonly StoredMembers _stored;
     private readonly string? _path;
-    private readonly List<JsonProperty> _unknown = [];
-    private readonly JsonElement?[] _stored;
-    private readonly Dictionary<int, object?> _values = [];
-    private readonly Dictionary<int, string>? _formerNames;
     private readonly bool _isDefined;
 
-    public ObjectReader(ExactReader reader, ObjectShape shape, JsonElement json, string? path)
-    {
-        (_reader, _shape, _path) = (reader, shape, path);
-        JsonElement?[]? unchanged = shape.TryMatchUnchanged(json);
-        _stored = unchanged ?? shape.Match(json, _unknown);
-        foreach (MovedMember moved in unchanged is not null || shape.Ids is "" ? [] : shape.FindMoved(json))
-        {
-            if (moved.IsNameInUse)
-            {
-                reader.Shapes.ReportAmbiguous(shape.Type, moved.Stored.Name, shape.Members[moved.Index].Name);
-            }
-            else if (_stored[moved.Index] is null)
-            {
-                (_stored[moved.Index], (_formerNames ??= [])[moved.Index]) = (moved.Stored.Value, moved.Stored.Name);
-            }
-        }
+    // The values that were read. Null if no code of the application gets any of them, so that each is needed once.
+    private readonly Dictionary<int, object?>? _values;
 
-        _isDefined = shape.IsDefinedBy(_stored);
+    [MethodImpl(Hot.Path)]
+    public ObjectReader(ExactReader reader, ObjectShape shape, StoredMembers stored, string? path)
+    {
+        (_reader, _shape, _stored, _path) = (reader, shape, stored, path);
+        _isDefined = shape.IsDefinedBy(stored.Values);
+        if (NeedsArguments || !shape.IsExact)
+        {
+            _values = [];
+            reader.Objects.TrackAll();
+        }
     }
 
     private bool NeedsArguments => _shape.Arguments.Length > 0 && !_isDefined;
 
+    [MethodImpl(Hot.Path)]
     public object Read(string? id, Initial initial)
     {
-        bool isReused = !NeedsArguments && _reader.Objects.CanReuse(initial, _shape.Type);
-
-        // The object exists before its constructor runs, so that the arguments can refer to it.
-        object target = isReused ? initial.Value! : RuntimeHelpers.GetUninitializedObject(_shape.Type);
-        _reader.Objects.Begin(id, target);
-        Initial constructed = isReused ? initial : Construct(target);
-        ObjectShape.Notify(_shape.Contract?.OnDeserializingCallbacks, target);
-        SetMembers(constructed);
-        SetExtensionData(target);
-        _reader.Objects.Finish(target);
-        if (_shape.Contract?.OnDeserializedCallbacks is { Count: > 0 } callbacks)
+        Initial target = !NeedsArguments && _reader.Objects.TryReuse(initial, _shape.Type) ? Reuse(id, initial) : Construct(id);
+        object value = target.Value!;
+        if (_shape.HasCallbacks)
         {
-            NotifyOfEnd(callbacks, target);
+            ObjectShape.Notify(_shape.Contract!.OnDeserializingCallbacks, value);
         }
 
-        return target;
+        SetMembers(target);
+        _reader.Objects.Finish(value);
+        if (_shape.HasCallbacks)
+        {
+            NotifyOfEnd(value);
+        }
+
+        return value;
     }
 
+    [MethodImpl(Hot.Path)]
     public void SetMembers(Initial owner)
     {
         bool hasRunSetter = false;
-        for (int index = 0; index < _stored.Length; index++)
+        JsonMember[] members = _shape.Members;
+        for (int index = 0; index < members.Length; index++)
         {
-            JsonMember member = _shape.Members[index];
-            if (_stored[index] is null || !IsNeeded(index, member))
+            JsonMember member = members[index];
+            JsonValueKind kind = _stored.Values[index].ValueKind;
+            if (kind == JsonValueKind.Undefined || !IsNeeded(index, member))
             {
                 continue;
             }
 
-            Initial initial = IsContainer(_stored[index]) ? owner.Of(member) : default;
+            Initial initial = IsContainer(kind) ? owner.Of(member) : default;
             if (member.IsView && (member.Field is null ? !initial.IsOwned : initial.IsShared))
             {
                 continue;
@@ -83,15 +78,31 @@ internal sealed class ObjectReader
             }
         }
 
-        // A setter may have changed other members, such as a count of changes.
-        foreach ((int index, object? value) in hasRunSetter ? _values : [])
+        if (hasRunSetter)
         {
-            _shape.Members[index].Field?.SetValue(owner.Value, value);
+            ResetFields(owner.Value!);
+        }
+
+        if (_stored.Unknown is { } unknown && _shape.HasExtensionData)
+        {
+            SetExtensionData(owner.Value!, unknown);
+        }
+
+        _reader.Keeping?.NoteRead(owner.Value!, _shape, _stored, _path!);
+    }
+
+    private static bool IsContainer(JsonValueKind kind) => kind is JsonValueKind.Object or JsonValueKind.Array;
+
+    /// <summary>A setter may have changed other members, such as a count of changes.</summary>
+    private void ResetFields(object owner)
+    {
+        foreach ((int index, object? value) in _values ?? [])
+        {
+            _shape.Members[index].Field?.SetValue(owner, value);
         }
     }
 
-    private static bool IsContainer(JsonElement? json) => json?.ValueKind is JsonValueKind.Object or JsonValueKind.Array;
-
+    [MethodImpl(Hot.Path)]
     private bool IsNeeded(int index, JsonMember member)
     {
         if (member.Field is not null || member.HasId)
@@ -99,56 +110,123 @@ internal sealed class ObjectReader
             return true;
         }
 
-        bool wasArgument = _values.ContainsKey(index);
+        bool wasArgument = _values?.ContainsKey(index) == true;
         return !_isDefined && !wasArgument && (member.IsView || member.SetValue is not null);
     }
 
+    [MethodImpl(Hot.Path)]
     private object? ValueOf(int index, Initial initial)
     {
-        JsonMember member = _shape.Members[index];
-        string name = _formerNames?.GetValueOrDefault(index) ?? member.Name;
-        return _values.TryGetValue(index, out object? value)
-            ? value
-            : _values[index] = _reader.Read(_stored[index]!.Value, member.Position, initial, ExactNotes.Below(_path, name));
-    }
-
-    private Initial Construct(object target)
-    {
-        if (_shape.Constructor is not { } constructor || (_shape.Arguments.Length > 0 && _isDefined))
+        if (_values is null)
         {
-            return new Initial(target, Twin: null);
+            return ReadMember(index, initial);
         }
 
+        return _values.TryGetValue(index, out object? value) ? value : _values[index] = ReadMember(index, initial);
+    }
+
+    [MethodImpl(Hot.Path)]
+    private object? ReadMember(int index, Initial initial)
+    {
+        JsonMember member = _shape.Members[index];
+        string? path = _path is null ? null : ExactNotes.Below(_path, _stored.Names?[index] ?? member.Name);
+        if (_stored.Conversions?[index] is [_, ..] conversions)
+        {
+            return _reader.Convert(_stored.Values[index], conversions, path);
+        }
+
+        try
+        {
+            return _reader.Read(_stored.Values[index], member.Position, initial, path);
+        }
+        catch (Exception e) when (IsOfValue(e) && _reader.Shapes.At(member.Position) is ValueShape)
+        {
+            throw Misfit(member, e);
+        }
+    }
+
+    private static bool IsOfValue(Exception failure) =>
+        failure is InvalidCastException or OverflowException or FormatException or Newtonsoft.Json.JsonException;
+
+    private InvalidOperationException Misfit(JsonMember member, Exception cause) =>
+        new(
+            $"The stored value of {_shape.Type}.{JsonMember.Declared(member.Name)} is no {TypeNames.InCode(member.Position.Declared)}. "
+                + "If a later version has written it, run that version. Otherwise add a conversion from its former type: "
+                + DeclaredChanges.Line(_shape.Type, $".Convert(\"{JsonMember.Declared(member.Name)}\", (FormerType value) => ...)"),
+            cause
+        );
+
+    private Initial Reuse(string? id, Initial initial)
+    {
+        _reader.Objects.Begin(id, initial.Value!);
+        return initial;
+    }
+
+    [MethodImpl(Hot.Path)]
+    private Initial Construct(string? id)
+    {
+        if (_shape.CreateDefault is { } create)
+        {
+            object created = create();
+            _reader.Objects.Begin(id, created);
+            return new Initial(created, NeedsTwin() ? create() : null);
+        }
+
+        // The object exists before its constructor runs, so that the arguments can refer to it.
+        object target = RuntimeHelpers.GetUninitializedObject(_shape.Type);
+        _reader.Objects.Begin(id, target);
+        bool isConstructed = _shape.Constructor is not null && (_shape.Arguments.Length == 0 || !_isDefined);
+        return isConstructed ? RunConstructor(_shape.Constructor!, target) : new Initial(target, Twin: null);
+    }
+
+    private Initial RunConstructor(ConstructorInfo constructor, object target)
+    {
         object?[] arguments = Array.ConvertAll(constructor.GetParameters(), ArgumentFor);
         constructor.Invoke(target, BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null);
-        bool needsTwin = _stored.Where((json, index) => IsContainer(json) && !_values.ContainsKey(index)).Any();
-        return new Initial(target, needsTwin ? constructor.Invoke(arguments) : null);
+        return new Initial(target, NeedsTwin() ? constructor.Invoke(arguments) : null);
+    }
+
+    [MethodImpl(Hot.Path)]
+    private bool NeedsTwin()
+    {
+        for (int index = 0; index < _stored.Values.Length; index++)
+        {
+            if (IsContainer(_stored.Values[index].ValueKind) && _values?.ContainsKey(index) != true)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private object? ArgumentFor(ParameterInfo parameter)
     {
         int index = _shape.Arguments[parameter.Position];
-        if (index < 0 || _stored[index] is not { } json)
+        if (index < 0 || _stored.Values[index].ValueKind == JsonValueKind.Undefined)
         {
-            return parameter.HasDefaultValue ? parameter.DefaultValue : null;
+            // Orleans' JSON serializer omits a zero, whatever the parameter's default is.
+            return parameter.HasDefaultValue && _reader.HasAllValues ? parameter.DefaultValue : null;
         }
 
         object? value = ValueOf(index, initial: default);
         bool fits = value is null || parameter.ParameterType.IsInstanceOfType(value);
-        return fits ? value : _reader.ReadByOrleans(json, new Position(parameter.ParameterType));
+        return fits ? value : _reader.ReadByOrleans(_stored.Values[index], new Position(parameter.ParameterType));
     }
 
-    private void SetExtensionData(object target)
+    private void SetExtensionData(object target, List<JsonProperty> unknown)
     {
-        if (_shape.Contract is { ExtensionDataSetter: { } set, ExtensionDataValueType: var type })
+        var position = new Position(_shape.Contract!.ExtensionDataValueType ?? typeof(object));
+        foreach (JsonProperty extra in unknown)
         {
-            _unknown.ForEach(extra => set(target, extra.Name, _reader.ReadByOrleans(extra.Value, new Position(type ?? typeof(object)))));
+            _shape.Contract.ExtensionDataSetter!(target, extra.Name, _reader.ReadByOrleans(extra.Value, position));
         }
     }
 
     /// <summary>A struct is copied into its owner next, so it cannot wait.</summary>
-    private void NotifyOfEnd(IList<Newtonsoft.Json.Serialization.SerializationCallback> callbacks, object target)
+    private void NotifyOfEnd(object target)
     {
+        IList<Newtonsoft.Json.Serialization.SerializationCallback> callbacks = _shape.Contract!.OnDeserializedCallbacks;
         if (target is ValueType)
         {
             ObjectShape.Notify(callbacks, target);

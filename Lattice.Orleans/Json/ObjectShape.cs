@@ -1,7 +1,9 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using Newtonsoft.Json.Serialization;
+using JsonConvert = Newtonsoft.Json.JsonConvert;
 using JsonProperty = Newtonsoft.Json.Serialization.JsonProperty;
 
 namespace Lattice.Orleans.Json;
@@ -16,10 +18,11 @@ internal sealed class ObjectShape : TypeShape
 
     /// <param name="type">The type.</param>
     /// <param name="contract">Null if Orleans' JSON serializer takes the type for a collection.</param>
-    public ObjectShape(Type type, JsonObjectContract? contract)
+    /// <param name="changes">What the application has declared about it.</param>
+    public ObjectShape(Type type, JsonObjectContract? contract, ClassChanges changes)
         : base(type)
     {
-        Contract = contract;
+        (Contract, Changes) = (contract, changes);
         List<StateMember> remaining = [.. StateMember.Of(type)];
         JsonProperty[] properties = [.. contract?.Properties.Where(property => property is { Ignored: false, Readable: true }) ?? []];
         List<JsonMember> members = [.. properties.Select(property => Describe(property, remaining)).OrderBy(member => member.IsView)];
@@ -30,13 +33,25 @@ internal sealed class ObjectShape : TypeShape
 
         Members = [.. members];
 
+        HasExtensionData = contract?.ExtensionDataSetter is not null;
+        HasCallbacks =
+            contract is not null
+            && contract
+                .OnSerializingCallbacks.Concat(contract.OnSerializedCallbacks)
+                .Concat(contract.OnDeserializingCallbacks)
+                .Concat(contract.OnDeserializedCallbacks)
+                .Any();
+        EncodedName = Encode(TypeNames.WithGeneration(TypeNames.Format(type), changes.Generation));
+
         // Orleans' JSON serializer would add the ids to the extension data.
-        Ids = contract?.ExtensionDataSetter is null ? MemberIds.Encode(Members) : "";
+        string ids = HasExtensionData ? "" : MemberIds.Encode(Members.Select(WrittenIdOf));
+        EncodedIds = ids is "" ? null : Encode(ids);
         IndexNames();
         Constructor = FindConstructor();
         Arguments = [.. Constructor?.GetParameters().Select(FindArgument) ?? []];
         _storesAllFields = StateMember.AllFieldsOf(type).All(field => members.Exists(member => !member.IsView && member.Field == field));
-        IsOpaque = !_storesAllFields && members.TrueForAll(member => member.IsView);
+        CreateDefault = Constructor is not null && Arguments is [] ? contract?.DefaultCreator : null;
+        IsExact = FindIsExact();
     }
 
     public JsonObjectContract? Contract { get; }
@@ -44,8 +59,23 @@ internal sealed class ObjectShape : TypeShape
     /// <summary>In the order in which they are written: views after the other visible members, hidden members last.</summary>
     public JsonMember[] Members { get; }
 
-    /// <summary>The <see cref="MemberIds"/> if all members are written; empty if none are stored.</summary>
-    public string Ids { get; }
+    public ClassChanges Changes { get; }
+
+    /// <summary>The value of its <c>$type</c>, with the quotes.</summary>
+    public byte[] EncodedName { get; }
+
+    /// <summary>The value of its <see cref="MemberIds"/> if all members are written, with the quotes; null if it has none.</summary>
+    public byte[]? EncodedIds { get; }
+
+    public bool HasExtensionData { get; }
+
+    public bool HasCallbacks { get; }
+
+    /// <summary>Whether any of its objects was read with <see cref="KeptMembers"/>. Until then, a writer need not look for them.</summary>
+    public bool HasKeptMembers { get; set; }
+
+    /// <summary>Runs the <see cref="Constructor"/>; null unless that is the one without parameters.</summary>
+    public Func<object>? CreateDefault { get; }
 
     /// <summary>The one that Orleans' JSON serializer would use; null if there is none.</summary>
     public ConstructorInfo? Constructor { get; }
@@ -53,8 +83,8 @@ internal sealed class ObjectShape : TypeShape
     /// <summary>For each parameter of the constructor, the index of its member; -1 if it has none.</summary>
     public int[] Arguments { get; }
 
-    /// <summary>Whether it has fields, but no member that could restore them.</summary>
-    public bool IsOpaque { get; }
+    /// <summary>Whether an object is certain to come back if its values do: each field is stored, and no code can change it.</summary>
+    public bool IsExact { get; }
 
     /// <summary>Runs the methods that have an attribute such as <see cref="OnDeserializedAttribute"/>.</summary>
     public static void Notify(IList<SerializationCallback>? callbacks, object value)
@@ -65,79 +95,26 @@ internal sealed class ObjectShape : TypeShape
         }
     }
 
-    /// <summary>Returns the stored value of each member if this very class has written all of them; otherwise null.</summary>
-    public JsonElement?[]? TryMatchUnchanged(JsonElement json)
-    {
-        var values = new JsonElement?[Members.Length];
-        int index = -Metadata.Of(json).Count;
-        foreach (System.Text.Json.JsonProperty stored in json.EnumerateObject())
-        {
-            if (index == Members.Length)
-            {
-                bool hasSameIds = stored.NameEquals(MemberIds.Name) && stored.Value.ValueKind == JsonValueKind.String;
-                return hasSameIds && stored.Value.ValueEquals(Ids) ? values : null;
-            }
+    /// <summary>Returns the index of the member with a stored name; -1 if there is none.</summary>
+    public int IndexOf(string name) => _byName.GetValueOrDefault(name, -1);
 
-            if (index >= 0)
-            {
-                if (!stored.NameEquals(Members[index].Name))
-                {
-                    return null;
-                }
+    /// <inheritdoc cref="IndexOf"/>
+    public int IndexOfSimilar(string name) => _bySimilarName.GetValueOrDefault(JsonMember.Simplify(name), -1);
 
-                values[index] = stored.Value;
-            }
+    /// <summary>Returns the index of the member with an id; -1 if there is none.</summary>
+    public int IndexOfId(string id) => _byId.GetValueOrDefault(id, -1);
 
-            index++;
-        }
-
-        return null;
-    }
-
-    /// <summary>Returns the stored value of each member. A member is also found after it has become private, or changed its case.</summary>
-    /// <param name="json">The stored object.</param>
-    /// <param name="unknown">Gets the stored members that the type does not have.</param>
-    public JsonElement?[] Match(JsonElement json, List<System.Text.Json.JsonProperty> unknown)
-    {
-        var values = new JsonElement?[Members.Length];
-        foreach (System.Text.Json.JsonProperty stored in json.EnumerateObject())
-        {
-            string name = stored.Name;
-            if (_byName.TryGetValue(name, out int index))
-            {
-                values[index] = stored.Value;
-            }
-            else if (_bySimilarName.TryGetValue(JsonMember.Simplify(name), out index))
-            {
-                values[index] ??= stored.Value;
-            }
-            else if (!Metadata.IsName(name))
-            {
-                unknown.Add(stored);
-            }
-        }
-
-        return values;
-    }
-
-    /// <summary>Returns the stored members whose ids belong to members with other names now.</summary>
-    public IEnumerable<MovedMember> FindMoved(JsonElement json) =>
-        from stored in MemberIds.In(json)
-        let index = _byId.GetValueOrDefault(stored.Id, -1)
-        where index >= 0 && !stored.Member.NameEquals(Members[index].Name)
-        let named = _byName.GetValueOrDefault(
-            stored.Member.Name,
-            _bySimilarName.GetValueOrDefault(JsonMember.Simplify(stored.Member.Name), -1)
-        )
-        where index != named
-        select new MovedMember(stored.Member, index, IsNameInUse: named >= 0 && Members[named].HasId);
+    /// <summary>Whether a stored name is that of a member, or has been.</summary>
+    public bool MayHave(string name) =>
+        IndexOfSimilar(name) >= 0 || Changes.Renamed.Exists(change => JsonMember.AreSimilar(change.Former, name));
 
     /// <summary>Whether the values define every field, so that no code of the application has to run.</summary>
-    public bool IsDefinedBy(JsonElement?[] values)
+    [MethodImpl(Hot.Path)]
+    public bool IsDefinedBy(JsonElement[] values)
     {
         for (int i = 0; i < Members.Length; i++)
         {
-            if (Members[i].Field is not null && values[i] is null)
+            if (Members[i].Field is not null && values[i].ValueKind == JsonValueKind.Undefined)
             {
                 return false;
             }
@@ -146,16 +123,46 @@ internal sealed class ObjectShape : TypeShape
         return _storesAllFields;
     }
 
+    /// <summary>Returns the <see cref="EncodedIds"/> of an object of which some members are not written.</summary>
+    public byte[] EncodeIdsWithout(List<JsonMember> skipped) => Encode(MemberIds.Encode(Members.Except(skipped).Select(WrittenIdOf)));
+
+    private static byte[] Encode(string text) => JsonText.Encode(JsonConvert.ToString(text));
+
+    /// <summary>Version 0.6.0 would give the value of a member that has replaced another to that one.</summary>
+    private string? WrittenIdOf(JsonMember member) =>
+        Changes.Replaced.Exists(change => JsonMember.AreSimilar(change.Later, member.Name)) ? null : member.Id;
+
+    /// <summary>Orleans' own classes keep nothing in their other fields that they need.</summary>
+    private bool FindIsExact()
+    {
+        if (!IsOfApplication)
+        {
+            return _storesAllFields || (!StateMember.IsOfDotNet(Type) && !Array.TrueForAll(Members, member => member.IsView));
+        }
+
+        bool hasOnlyFields = StateMember.UnstoredFieldsOf(Type) is [] && Array.TrueForAll(Members, IsStoredByField);
+        bool runsCode =
+            HasCallbacks || HasExtensionData || (!_storesAllFields && (Arguments.Length > 0 || Array.Exists(Members, HasSetter)));
+        return hasOnlyFields && !runsCode && StateMember.Of(Type).All(IsAmongMembers);
+
+        static bool IsStoredByField(JsonMember member) =>
+            member.IsWritten is null && (member.Field is null ? !member.HasId : !member.IsView);
+
+        static bool HasSetter(JsonMember member) => member is { Field: null, SetValue: not null };
+
+        bool IsAmongMembers(StateMember member) => member.Field is null || Array.Exists(Members, stored => stored.Field == member.Field);
+    }
+
     private JsonMember DescribeHidden(StateMember member, List<JsonMember> others)
     {
         string name = member.Member.Name;
         bool isTaken = others.Exists(other => other.Name.TrimStart(JsonMember.HiddenMark) == name);
-        return new JsonMember
+        int depth = StateMember.WithBaseClasses(member.Member.DeclaringType!).Count();
+        return new JsonMember(JsonMember.HiddenMark + (isTaken ? $"{name}@{depth}" : name))
         {
-            Name = JsonMember.HiddenMark + (isTaken ? $"{name}@{StateMember.WithBaseClasses(member.Member.DeclaringType!).Count()}" : name),
             Position = new Position(member.Type),
-            GetValue = member.GetValue,
-            SetValue = member.SetValue,
+            GetValue = member.Getter,
+            SetValue = member.Setter,
             Field = member.Field,
             HasId = true,
             Id = member.FindId(Type),
@@ -174,12 +181,11 @@ internal sealed class ObjectShape : TypeShape
         bool isStored = property.Writable || isArgument || member is { HasId: true } or { HasSetter: true };
         IValueProvider accessors = property.ValueProvider!;
         Action<object, object?>? setter = property.Writable ? accessors.SetValue : null;
-        return new JsonMember
+        return new JsonMember(property.PropertyName!)
         {
-            Name = property.PropertyName!,
             Position = new Position(property.PropertyType!, property.Converter ?? Contract.ItemConverter, property.ItemConverter),
-            GetValue = member is null ? accessors.GetValue : member.GetValue,
-            SetValue = member is null ? setter : member.SetValue,
+            GetValue = member is null ? accessors.GetValue : member.Getter,
+            SetValue = member is null ? setter : member.Setter,
             Field = member?.Field,
             HasId = member is { HasId: true },
             Id = member?.FindId(Type),

@@ -23,10 +23,16 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
     ];
 
     private static readonly ConcurrentDictionary<Type, StateMember[]> Members = new();
+    private static readonly ConcurrentDictionary<Type, FieldInfo[]> UnstoredFields = new();
+    private static readonly string? OrleansProduct = typeof(GrainId).Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product;
 
     public Type Type => Member is PropertyInfo property ? property.PropertyType : Field!.FieldType;
 
     public bool HasSetter => Member is not PropertyInfo { SetMethod: null };
+
+    public Func<object, object?> Getter { get; } = Field is null ? ((PropertyInfo)Member).GetValue : Field.GetValue;
+
+    public Action<object, object?> Setter { get; } = Field is null ? ((PropertyInfo)Member).SetValue : Field.SetValue;
 
     /// <summary>Returns the members, those of base classes first. Of the types of .NET, only tuples and pairs have any.</summary>
     public static StateMember[] Of(Type type) => Members.GetOrAdd(type, Find);
@@ -37,6 +43,16 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
 
     public static bool IsOfDotNet(Type type) =>
         type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
+
+    /// <summary>Whether the type is neither of .NET nor of Orleans or Lattice.</summary>
+    public static bool IsOfApplication(Type type) =>
+        !IsOfDotNet(type)
+        && !type.IsArray
+        && type.Assembly != typeof(StateMember).Assembly
+        && type.Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product != OrleansProduct;
+
+    /// <summary>Returns the fields of the application's classes that no member stores, unless they are marked or hold no data.</summary>
+    public static FieldInfo[] UnstoredFieldsOf(Type type) => UnstoredFields.GetOrAdd(type, FindUnstored);
 
     public static bool IsPair(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
 
@@ -58,20 +74,6 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
         return id is null || above == 0 ? id : $"{id}@{above}/{levels}";
     }
 
-    public object? GetValue(object owner) => Field is null ? ((PropertyInfo)Member).GetValue(owner) : Field.GetValue(owner);
-
-    public void SetValue(object owner, object? value)
-    {
-        if (Field is null)
-        {
-            ((PropertyInfo)Member).SetValue(owner, value);
-        }
-        else
-        {
-            Field.SetValue(owner, value);
-        }
-    }
-
     private static StateMember[] Find(Type type)
     {
         if (IsPair(type) || type.IsAssignableTo(typeof(ITuple)))
@@ -87,6 +89,26 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
                 .Where(member => !member.IsExcluded()),
         ];
     }
+
+    private static FieldInfo[] FindUnstored(Type type) =>
+        [
+            .. AllFieldsOf(type)
+                .Where(field => IsOfApplication(field.DeclaringType!) && !Array.Exists(Of(type), member => member.Field == field))
+                .Where(field => HoldsData(field.FieldType) && !IsMarked(field)),
+        ];
+
+    private static bool HoldsData(Type type) =>
+        !type.IsAssignableTo(typeof(Delegate))
+        && type != typeof(Lock)
+        && !(type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>));
+
+    /// <summary>The mark may also stand at the property of the field: <c>Total</c> for <c>_total</c>.</summary>
+    private static bool IsMarked(FieldInfo field) =>
+        new StateMember(field, field, HasId: false).IsExcluded()
+        || Array.Exists(field.DeclaringType!.GetProperties(Declared), property =>
+            (field.Name == $"<{property.Name}>k__BackingField" || JsonMember.AreSimilar(field.Name, property.Name))
+            && new StateMember(property, Field: null, HasId: false).IsExcluded()
+        );
 
     private static IEnumerable<StateMember> FieldsOf(Type owner) =>
         from field in owner.GetFields(Declared)

@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
-using Lattice.Orleans.Connections;
+using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -10,26 +10,25 @@ namespace Lattice.Orleans.Json;
 /// Finds the shapes of types. They follow the contracts of Orleans' JSON serializer, so that its attributes and converters apply, and it
 /// can read the result.
 /// </summary>
-internal sealed class TypeShapes(JsonSerializerSettings settings, TypeNames names, SiloWarnings warnings)
+internal sealed class TypeShapes(JsonSerializerSettings settings, TypeNames names, DeclaredChanges changes)
 {
     private readonly IContractResolver _contracts = JsonSerializer.Create(settings).ContractResolver;
     private readonly ConcurrentDictionary<Type, TypeShape> _shapes = new();
 
     public TypeNames Names => names;
 
-    public TypeShape Of(Type type) => _shapes.TryGetValue(type, out TypeShape? shape) ? shape : _shapes[type] = Create(type);
+    public DeclaredChanges Changes => changes;
+
+    public TypeShape Of(Type type) => _shapes.TryGetValue(type, out TypeShape? shape) ? shape : _shapes.GetOrAdd(type, Create(type));
+
+    /// <summary>Returns the shape of the declared type.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public TypeShape At(Position position) => position.Shape ??= Of(position.Type);
 
     public JsonContract ContractOf(Type type) => _contracts.ResolveContract(type);
 
     /// <summary>Creates Orleans' JSON serializer, for the values of a <see cref="ValueShape"/>.</summary>
     public JsonSerializer CreateSerializer() => JsonSerializer.Create(settings);
-
-    public void ReportAmbiguous(Type type, string stored, string sameId) =>
-        warnings.Add(
-            $"id of {type}.{stored}",
-            $"The member {stored} of {type} was stored with the id that {sameId} has now. Its value is read by its name. That is right "
-                + "if the members were renumbered. If they were renamed, roll back, and give each a name that the class has never had"
-        );
 
     private TypeShape Create(Type type)
     {
@@ -42,7 +41,7 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, TypeNames name
         return contract switch
         {
             JsonPrimitiveContract and not JsonStringContract => new ValueShape(type, hasConverter: false),
-            JsonObjectContract members => new ObjectShape(type, members),
+            JsonObjectContract members => new ObjectShape(type, members, changes.Of(type)),
             JsonArrayContract { CollectionItemType: { } item } list => CreateCollection(list, key: null, item),
             JsonDictionaryContract { DictionaryKeyType: { } key, DictionaryValueType: { } value } map => CreateCollection(map, key, value),
             _ => new ValueShape(type, hasConverter: true),
@@ -59,7 +58,7 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, TypeNames name
     private TypeShape CreateCollection(JsonContainerContract contract, Type? key, Type value)
     {
         Type type = contract.UnderlyingType;
-        var shape = new CollectionShape(contract, key, value);
+        var shape = new CollectionShape(contract, key, value, changes.Of(type));
         bool isOfApplication = !StateMember.IsOfDotNet(type) && !type.Name.StartsWith('<');
         if (isOfApplication && !type.IsArray)
         {

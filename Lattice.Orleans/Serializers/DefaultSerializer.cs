@@ -1,4 +1,3 @@
-using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -28,11 +27,13 @@ internal sealed class DefaultSerializer
             standard.Converters = configured.Converters;
         }
 
-        Exact = new ExactJson(
-            hasStandardFormat ? configured : standard,
-            services.GetRequiredService<TypeConverter>(),
-            services.GetRequiredService<SiloWarnings>()
+        JsonSerializerSettings settings = hasStandardFormat ? configured : standard;
+        var shapes = new TypeShapes(
+            settings,
+            new TypeNames(settings.SerializationBinder!, services.GetRequiredService<TypeConverter>()),
+            services.GetRequiredService<IOptions<DeclaredChanges>>().Value
         );
+        Exact = new ExactJson(shapes, static (first, second) => StateComparison.Find(first, second) is null);
         ServiceDescriptor? registered = registrations.LastOrDefault(service =>
             !service.IsKeyedService && service.ServiceType == typeof(IGrainStorageSerializer)
         );

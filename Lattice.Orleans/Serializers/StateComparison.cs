@@ -10,8 +10,13 @@ namespace Lattice.Orleans.Serializers;
 
 /// <summary>A member that a serializer does not give back.</summary>
 /// <param name="Member">Its path, such as <c>Cart.Lines[].Price</c>. It has no keys or values, which may be secret.</param>
-/// <param name="HasId">Whether it has <c>[Id]</c>, or is a part of such a member. Any other may be a cache.</param>
-internal sealed record StateDifference(string Member, bool HasId);
+/// <param name="IsUnstored">Whether it is a field that is neither public nor has <c>[Id]</c>.</param>
+internal sealed record StateDifference(string Member, bool IsUnstored = false)
+{
+    public static StateDifference Here { get; } = new("");
+
+    public StateDifference Below(string step) => this with { Member = step + Member };
+}
 
 /// <summary>
 /// Compares a state with the result of reading it back, without a serializer. It allows what an application does not notice: another class
@@ -20,34 +25,30 @@ internal sealed record StateDifference(string Member, bool HasId);
 internal sealed class StateComparison
 {
     private readonly HashSet<(object, object)> _assumedEqual = new(new SameObjects());
-    private readonly bool _needsId;
-    private readonly Type? _skipped;
 
-    private StateComparison(bool needsId, Type? skipped) => (_needsId, _skipped) = (needsId, skipped);
+    private StateComparison() { }
 
-    /// <summary>Returns null if the states are equal. A member with <c>[Id]</c> is named before any other.</summary>
-    /// <param name="written">The state.</param>
-    /// <param name="read">The result of reading it back.</param>
-    /// <param name="skipped">Members and items of this type are not compared.</param>
-    public static StateDifference? Find(object? written, object? read, Type? skipped = null)
-    {
-        bool hasId = written is null or IEnumerable || StateMember.IsOfDotNet(written.GetType()) || HasSerializer(written.GetType());
-        if (new StateComparison(needsId: false, skipped).Compare(written, read, hasId) is not { } any)
-        {
-            return null;
-        }
-
-        string? withId = new StateComparison(needsId: true, skipped).Compare(written, read, hasId);
-        return new StateDifference(written?.GetType().Name.Split('`')[0] + (withId ?? any), HasId: withId is not null);
-    }
+    /// <summary>Returns null if the states are equal.</summary>
+    public static StateDifference? Find(object? written, object? read) =>
+        new StateComparison().Compare(written, read)?.Below(written?.GetType().Name.Split('`')[0] ?? "");
 
     private static bool HasSerializer(Type type) => type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false);
 
+    private static bool HasOwnEquals(Type type) =>
+        type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType is var owner
+        && owner != typeof(object)
+        && owner != typeof(ValueType);
+
+    private static StateDifference? Unless(bool isSame) => isSame ? null : StateDifference.Here;
+
     /// <summary>Returns null unless the value is compared as a whole.</summary>
+    [MethodImpl(Hot.Path)]
     private static bool? IsSameValue(object written, object read) =>
         written switch
         {
-            string or Enum or decimal or Guid or DateTime or GrainId or StreamId or GrainReference or Type => written.Equals(read),
+            string or Enum or decimal or Guid or DateTime or TimeSpan or GrainId or StreamId or GrainReference or Type => written.Equals(
+                read
+            ),
             DateTimeOffset time => read is DateTimeOffset other && time.EqualsExact(other),
             byte[] bytes when read is byte[] other => bytes.AsSpan().SequenceEqual(other),
             Memory<byte> bytes => read is Memory<byte> other && bytes.Span.SequenceEqual(other.Span),
@@ -88,7 +89,7 @@ internal sealed class StateComparison
         item switch
         {
             DictionaryEntry pair => pair.Key,
-            not null when StateMember.IsPair(item.GetType()) => StateMember.Of(item.GetType())[0].GetValue(item),
+            not null when StateMember.IsPair(item.GetType()) => StateMember.Of(item.GetType())[0].Getter(item),
             _ => item,
         };
 
@@ -96,22 +97,60 @@ internal sealed class StateComparison
     private static int HashOf(object? key) =>
         key is not null && IsSameValue(key, key) is not null && key is string or ValueType ? key.GetHashCode() : 0;
 
-    /// <summary>Returns the path of the first difference below the values; null if there is none.</summary>
-    private string? Compare(object? written, object? read, bool hasId)
+    /// <summary>The fields of a class of .NET may be caches, so only what it shows is compared.</summary>
+    private static bool ShowsSame(object written, object read)
     {
-        if (RuntimeHelpers.Equals(written, read) || _skipped?.IsInstanceOfType(written) == true)
+        if (HasOwnEquals(written.GetType()))
+        {
+            return written.Equals(read);
+        }
+
+        IEnumerable<PropertyInfo> shown = GettersOf(written.GetType())
+            .Where(property => property.Name is not ("Capacity" or "MaxCapacity"))
+            .Where(property => property.PropertyType.IsPrimitive || property.PropertyType == typeof(string));
+        return shown.All(property => Equals(property.GetValue(written), property.GetValue(read))) && written.ToString() == read.ToString();
+    }
+
+    private static IEnumerable<PropertyInfo> GettersOf(Type type) =>
+        type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+            .Where(property => property.CanRead && property.GetIndexParameters() is []);
+
+    /// <summary>A computed property may keep its result in a field.</summary>
+    private static void FillCaches(object owner)
+    {
+        foreach (PropertyInfo computed in GettersOf(owner.GetType()).Where(property => !property.CanWrite))
+        {
+            try
+            {
+                computed.GetValue(owner);
+            }
+            catch (Exception e) when (e is TargetInvocationException or NotSupportedException)
+            {
+                // It has no value in this state, so it keeps none.
+            }
+        }
+    }
+
+    private static bool HasSameLengths(Array grid, object read) =>
+        read is Array other && other.Rank == grid.Rank && Enumerable.Range(0, grid.Rank).All(i => grid.GetLength(i) == other.GetLength(i));
+
+    /// <summary>Returns the first difference below the values; null if there is none.</summary>
+    [MethodImpl(Hot.Path)]
+    private StateDifference? Compare(object? written, object? read)
+    {
+        if (RuntimeHelpers.Equals(written, read))
         {
             return null;
         }
 
         if (written is null || read is null)
         {
-            return Differs(hasId);
+            return StateDifference.Here;
         }
 
         if (IsSameValue(written, read) is { } isSame)
         {
-            return isSame ? null : Differs(hasId);
+            return Unless(isSame);
         }
 
         if (!_assumedEqual.Add((written, read)))
@@ -120,7 +159,7 @@ internal sealed class StateComparison
         }
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        string? difference = written is IEnumerable items ? CompareCollections(items, read, hasId) : CompareObjects(written, read, hasId);
+        StateDifference? difference = written is IEnumerable items ? CompareCollections(items, read) : CompareObjects(written, read);
         if (difference is not null)
         {
             _assumedEqual.Remove((written, read));
@@ -129,113 +168,105 @@ internal sealed class StateComparison
         return difference;
     }
 
-    private string? Differs(bool hasId) => hasId || !_needsId ? "" : null;
-
-    private string? CompareObjects(object written, object read, bool hasId)
+    [MethodImpl(Hot.Path)]
+    private StateDifference? CompareObjects(object written, object read)
     {
         Type type = written.GetType();
         if (type != read.GetType())
         {
-            return Differs(hasId);
+            return StateDifference.Here;
         }
 
-        return StateMember.Of(type).Length > 0 || HasSerializer(type)
-            ? CompareMembers(written, read, hasId)
-            : CompareOpaque(written, read, hasId);
+        bool hasParts = StateMember.Of(type).Length > 0 || StateMember.UnstoredFieldsOf(type).Length > 0 || HasSerializer(type);
+        return hasParts ? CompareMembers(written, read) : Unless(StateMember.IsOfApplication(type) || ShowsSame(written, read));
     }
 
-    private string? CompareMembers(object written, object read, bool hasId)
+    [MethodImpl(Hot.Path)]
+    private StateDifference? CompareMembers(object written, object read)
     {
         Type type = written.GetType();
         foreach (StateMember member in StateMember.Of(type))
         {
-            bool isWithinId = member.HasId || (hasId && member.HasSetter && !HasSerializer(type));
-            if (Compare(member.GetValue(written), member.GetValue(read), isWithinId) is { } below)
+            if (Compare(member.Getter(written), member.Getter(read)) is { } below)
             {
-                return $".{member.Member.Name}{below}";
+                return below.Below($".{member.Member.Name}");
+            }
+        }
+
+        // A class of a library says itself which of its fields count.
+        if (CompareUnstored(written, read) is null || (!HasSerializer(type) && HasOwnEquals(type) && written.Equals(read)))
+        {
+            return null;
+        }
+
+        FillCaches(written);
+        FillCaches(read);
+        return CompareUnstored(written, read);
+    }
+
+    [MethodImpl(Hot.Path)]
+    private StateDifference? CompareUnstored(object written, object read)
+    {
+        foreach (FieldInfo field in StateMember.UnstoredFieldsOf(written.GetType()))
+        {
+            if (Compare(field.GetValue(written), field.GetValue(read)) is not null)
+            {
+                // The compiler names the field of a property or parameter <NAME>SUFFIX.
+                return new StateDifference($".{field.Name.TrimStart('<').Split('>')[0]}", IsUnstored: true);
             }
         }
 
         return null;
     }
 
-    /// <summary>The fields of such a class may be caches, so only what it shows is compared.</summary>
-    private string? CompareOpaque(object written, object read, bool hasId)
-    {
-        Type type = written.GetType();
-        Type? ownerOfEquals = type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType;
-        if (ownerOfEquals != typeof(object) && ownerOfEquals != typeof(ValueType))
-        {
-            return written.Equals(read) ? null : Differs(hasId);
-        }
-
-        // A property of the application may be computed from the time.
-        bool isCertain = hasId && StateMember.IsOfDotNet(type);
-        IEnumerable<PropertyInfo> shown = type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-            .Where(property => property.GetIndexParameters() is [] && property.Name is not ("Capacity" or "MaxCapacity"))
-            .Where(property => property.CanRead && (property.PropertyType.IsPrimitive || property.PropertyType == typeof(string)));
-        PropertyInfo? other = shown.FirstOrDefault(property => !Equals(property.GetValue(written), property.GetValue(read)));
-        return other is null && written.ToString() == read.ToString() ? null : Differs(isCertain);
-    }
-
-    private string? CompareCollections(IEnumerable written, object read, bool hasId)
+    private StateDifference? CompareCollections(IEnumerable written, object read)
     {
         bool isOwnClass = !StateMember.IsOfDotNet(written.GetType()) && written is not Array && !written.GetType().Name.StartsWith('<');
         if (read is not IEnumerable items || (isOwnClass && written.GetType() != read.GetType()) || IsUnset(written) || IsUnset(read))
         {
-            return Differs(hasId);
+            return StateDifference.Here;
         }
 
         bool isUnordered = IsUnordered(written);
-        if ((isUnordered != IsUnordered(read) || DescribeComparer(written) != DescribeComparer(read)) && Differs(hasId) is not null)
+        if (isUnordered != IsUnordered(read) || DescribeComparer(written) != DescribeComparer(read))
         {
-            return ".Comparer";
+            return new StateDifference(".Comparer");
         }
 
         List<object?> before = [.. written.Cast<object?>()];
         List<object?> after = [.. items.Cast<object?>()];
         if (before.Count != after.Count || (written is Array { Rank: > 1 } grid && !HasSameLengths(grid, read)))
         {
-            return Differs(hasId);
+            return StateDifference.Here;
         }
 
-        string? below = isUnordered ? CompareInAnyOrder(before, after, hasId) : CompareInOrder(before, after, hasId);
-        if (below is not null)
-        {
-            return $"[]{below}";
-        }
-
-        return isOwnClass ? CompareMembers(written, read, hasId: false) : null;
+        StateDifference? below = isUnordered ? CompareInAnyOrder(before, after) : CompareInOrder(before, after);
+        return below?.Below("[]") ?? (isOwnClass && HasSerializer(written.GetType()) ? CompareMembers(written, read) : null);
     }
 
-    private static bool HasSameLengths(Array grid, object read) =>
-        read is Array other && other.Rank == grid.Rank && Enumerable.Range(0, grid.Rank).All(i => grid.GetLength(i) == other.GetLength(i));
-
-    private string? CompareInOrder(List<object?> written, List<object?> read, bool hasId) =>
-        written.Zip(read, (before, after) => Compare(before, after, hasId)).FirstOrDefault(difference => difference is not null);
+    private StateDifference? CompareInOrder(List<object?> written, List<object?> read) =>
+        written.Zip(read, Compare).FirstOrDefault(difference => difference is not null);
 
     /// <summary>Most serializers keep the order, so the first candidate usually fits.</summary>
-    private string? CompareInAnyOrder(List<object?> written, List<object?> read, bool hasId)
+    private StateDifference? CompareInAnyOrder(List<object?> written, List<object?> read)
     {
         var candidates = read.GroupBy(item => HashOf(KeyOf(item))).ToDictionary(same => same.Key, same => new LinkedList<object?>(same));
         foreach (object? item in written)
         {
             LinkedListNode<object?>? candidate = candidates.GetValueOrDefault(HashOf(KeyOf(item)))?.First;
-            string? firstDifference = null;
-            while (candidate is not null && Compare(item, candidate.Value, hasId) is { } difference)
+            StateDifference? firstDifference = null;
+            while (candidate is not null && Compare(item, candidate.Value) is { } difference)
             {
                 firstDifference ??= difference;
                 candidate = candidate.Next;
             }
 
-            if (candidate is not null)
+            if (candidate is null)
             {
-                candidate.List!.Remove(candidate);
+                return firstDifference ?? StateDifference.Here;
             }
-            else if ((firstDifference ?? Differs(hasId)) is { } found)
-            {
-                return found;
-            }
+
+            candidate.List!.Remove(candidate);
         }
 
         return null;

@@ -1,79 +1,94 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Text.Json;
+using Lattice.Orleans.Classes;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Newtonsoft.Json;
 using Orleans.Storage;
 
 namespace Lattice.Orleans.Serializers;
 
-/// <summary>Serializes the states and events of one provider, and checks that they come back as they were.</summary>
+/// <summary>
+/// Serializes the states and events of one provider, and checks that they come back as they were. Its synchronous methods are for values
+/// that this silo has just written. A stored value may be of a version that the silo has yet to look up.
+/// </summary>
 internal sealed class StateSerializer : IGrainStorageSerializer
 {
-    private readonly IGrainStorageSerializer _configured;
-    private readonly ExactJson _exact;
-    private readonly bool _isDefault;
+    private readonly StateFormat _format;
+    private readonly ClassRegistry _classes;
     private readonly bool _allowsLoss;
     private readonly SiloWarnings _warnings;
-    private readonly ConcurrentDictionary<Type, CheckSchedule> _schedules = new();
-    private readonly ConcurrentDictionary<Type, CheckSchedule> _readSchedules = new();
+    private readonly TimeProvider _time;
+    private readonly ConcurrentDictionary<(Type Type, bool IsRead), CheckSchedule> _schedules = new();
 
     /// <param name="services">Services of the silo.</param>
+    /// <param name="options">Name the provider's cluster.</param>
     /// <param name="configured">The serializer in the provider's options.</param>
-    /// <param name="allowsLoss">Whether a state is stored although a member with <c>[Id]</c> does not come back.</param>
-    public StateSerializer(IServiceProvider services, IGrainStorageSerializer configured, bool allowsLoss)
+    /// <param name="allowsLoss">Whether a state is stored although a value does not come back.</param>
+    public StateSerializer(IServiceProvider services, LatticeProviderOptions options, IGrainStorageSerializer configured, bool allowsLoss)
     {
-        DefaultSerializer standard = services.GetRequiredService<DefaultSerializer>();
-        (_configured, _allowsLoss) = (configured, allowsLoss);
-        (_exact, _isDefault) = (standard.Exact, standard.Replaces(configured));
-        _warnings = services.GetRequiredService<SiloWarnings>();
+        _format = new StateFormat(services.GetRequiredService<DefaultSerializer>(), configured);
+        _classes = services.GetRequiredService<ClassRegistries>().Of(options);
+        (_allowsLoss, _warnings, _time) = (allowsLoss, services.GetRequiredService<SiloWarnings>(), ProviderClock.Of(services));
     }
 
     /// <summary>Serializes without a check, for callers that read the result back themselves.</summary>
-    public BinaryData Serialize<T>(T? input) => Serialize(input, out _);
+    public BinaryData Serialize<T>(T? input) => Write(input).Bytes;
 
-    /// <summary>Reads a stored state. If the <see cref="CheckSchedule"/> says so, it warns of values that the class drops.</summary>
-    public T Deserialize<T>(BinaryData input)
+    /// <inheritdoc cref="Serialize"/>
+    public WrittenState Write<T>(T state) => _format.Write(state, _classes.History, before: null);
+
+    public T Deserialize<T>(BinaryData input) => _format.Read<T>(input, _classes.History, new ReadFindings());
+
+    /// <summary>Reads a stored state that is not written again.</summary>
+    public async ValueTask<T> ReadAsync<T>(BinaryData input, CancellationToken cancellation) =>
+        (await ReadWithFindingsAsync<T>(input, cancellation).ConfigureAwait(false)).State;
+
+    /// <summary>Reads the stored state of a grain. Its next write needs <c>Kept</c>.</summary>
+    public async ValueTask<(T State, StateObjects? Kept)> LoadAsync<T>(BinaryData input, CancellationToken cancellation)
     {
-        T state = Read<T>(input);
-        CheckSchedule schedule = _readSchedules.GetOrAdd(typeof(T), static _ => new CheckSchedule());
-        if (schedule.IsDue)
+        (T state, ReadFindings findings) = await ReadWithFindingsAsync<T>(input, cancellation).ConfigureAwait(false);
+        if (!_format.IsDefault)
         {
-            long began = Stopwatch.GetTimestamp();
-            WarnOfDroppedMember<T>(input);
-            schedule.NotePassed(began);
+            WarnOfDroppedMembers<T>(input);
+            return (state, null);
         }
 
-        return state;
+        return findings.HasValuesToKeep ? _format.ReadKeeping<T>(input, _classes.History) : (state, null);
     }
 
-    /// <summary>Serializes a state that is to be stored, and reads it back if the <see cref="CheckSchedule"/> says so.</summary>
+    /// <summary>Serializes a state that is to be stored, and reads it back unless that is certain to give the same.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="grain">Its grain.</param>
+    /// <param name="before">What its last read or write has kept.</param>
+    /// <param name="buffer">May hold the result; null if the result has to outlive it.</param>
     /// <exception cref="InvalidOperationException">It must not be stored.</exception>
-    public BinaryData SerializeChecked<T>(T state, GrainId grain)
+    public WrittenState WriteChecked<T>(T state, GrainId grain, StateObjects? before = null, JsonOutput? buffer = null)
     {
-        BinaryData bytes = Serialize(state, out bool isDoubtful);
-        CheckSchedule schedule = ScheduleOf<T>();
-        if (isDoubtful || schedule.IsDue)
+        WrittenState written = _format.Write(state, _classes.History, before, buffer);
+        CheckSchedule schedule = ScheduleOf<T>(isRead: false);
+        if (written.IsDoubtful || schedule.IsDue)
         {
-            long began = Stopwatch.GetTimestamp();
-            RequireSame(state, ReadBack<T>(bytes), grain);
+            long began = _time.GetTimestamp();
+            RequireSame(state, ReadBack<T>(written.Bytes), grain);
             schedule.NotePassed(began);
         }
 
-        return bytes;
+        return written;
     }
+
+    /// <inheritdoc cref="ClassRegistry.RequireRegisteredAsync"/>
+    public ValueTask RequireRegisteredAsync(IReadOnlyCollection<ObjectShape> classes, CancellationToken cancellation) =>
+        _classes.RequireRegisteredAsync(classes, cancellation);
 
     /// <exception cref="InvalidOperationException">The state must not be stored.</exception>
     public T ReadBack<T>(BinaryData bytes)
     {
         try
         {
-            return Read<T>(bytes);
+            return Deserialize<T>(bytes);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not UndeclaredChangeException)
         {
             Count<T>(isRejected: true);
             throw new InvalidOperationException(
@@ -92,117 +107,80 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             return;
         }
 
-        bool isRejected = difference.HasId && !_allowsLoss;
-        Count<T>(isRejected);
-        string serializer = _isDefault ? "The default serializer" : _configured.GetType().Name;
-        string remedy = _isDefault
-            ? "Give the member a type that has [GenerateSerializer] or a JSON converter"
-            : "Change the member, or use the default serializer, which stores states exactly";
+        Count<T>(isRejected: !_allowsLoss);
+        string loss = $"{_format.Name} does not give {difference.Member} of the grain {grain} back as it is";
+        string remedy = (difference.IsUnstored, _format.IsDefault) switch
+        {
+            (IsUnstored: true, _) => "To store it, give it an [Id]. If it need not be stored, as a cache, mark it with [NonSerialized]",
+            (_, IsDefault: true) =>
+                "Give the member an [Id] and a type that has [GenerateSerializer] or a JSON converter, or mark it with [JsonIgnore]",
+            _ => "Change the member, mark it with [JsonIgnore], or use the default serializer, which stores states exactly",
+        };
+        if (!_allowsLoss)
+        {
+            throw new InvalidOperationException($"{loss}, so nothing was written. {remedy}.");
+        }
+
         _warnings.Add(
             $"write of {difference.Member}",
-            $"{serializer} does not give {difference.Member} of the grain {grain} back as it is. Such writes are "
-                + $"{(isRejected ? "rejected" : "stored with that loss")}, and not logged again. {remedy}",
-            difference.HasId ? LogLevel.Error : LogLevel.Warning
+            $"{loss}. Because of AllowLossyWrites, such writes are stored with that loss, and not logged again. {remedy}",
+            LogLevel.Error
         );
-        if (isRejected)
-        {
-            throw new InvalidOperationException(
-                $"{serializer} does not give {difference.Member} of the grain {grain} back as it is, so nothing was written. {remedy}. "
-                    + "To accept the loss, set the provider's option AllowLossyWrites."
-            );
-        }
     }
 
-    /// <summary>Reads the exact format whatever serializer is configured, because an application may have chosen one later.</summary>
-    private T Read<T>(BinaryData input)
+    private async ValueTask<(T State, ReadFindings Findings)> ReadWithFindingsAsync<T>(BinaryData input, CancellationToken cancellation)
     {
-        if (ExactJson.IsExact(input))
-        {
-            return _exact.Deserialize<T>(input, _configured);
-        }
-
-        // This is also the exact format of an ImmutableArray that was never set, which Orleans' serializer cannot read.
-        if (_isDefault && input.ToMemory().Span.SequenceEqual("null"u8))
-        {
-            return default!;
-        }
-
+        await _classes.RequireLoadedAsync(cancellation).ConfigureAwait(false);
+        var findings = new ReadFindings();
         try
         {
-            return _configured.Deserialize<T>(input)!;
-        }
-        catch (JsonSerializationException) when (_isDefault)
-        {
-            if (_exact.TryUpdateTypeNames<T>(input) is not { } updated)
+            T state = _format.Read<T>(input, _classes.History, findings);
+            if (!_classes.MayExplain(findings.Strangers))
             {
-                throw;
+                return (state, findings);
             }
-
-            return _configured.Deserialize<T>(updated)!;
         }
-        catch (InvalidOperationException) when (FormerSubscriptions.Include<T>(input))
+        catch (UndeclaredChangeException) when (_classes.MayExplain(findings.Strangers))
         {
-            return FormerSubscriptions.Read<T>(input, _configured);
+            // A later version may have declared it.
         }
+
+        await _classes.ExplainAsync(findings.Strangers!, cancellation).ConfigureAwait(false);
+        findings = new ReadFindings();
+        return (_format.Read<T>(input, _classes.History, findings), findings);
     }
 
-    private void WarnOfDroppedMember<T>(BinaryData input)
+    /// <summary>Only the default serializer can keep such values.</summary>
+    private void WarnOfDroppedMembers<T>(BinaryData input)
     {
-        if (FindDroppedMember<T>(input) is { } path)
+        CheckSchedule schedule = ScheduleOf<T>(isRead: true);
+        if (!schedule.IsDue)
+        {
+            return;
+        }
+
+        long began = _time.GetTimestamp();
+        foreach (string member in _format.FindUnread<T>(input, _classes.History))
         {
             _warnings.Add(
-                $"read of {typeof(T)}{path}",
-                $"A stored state has a value for {typeof(T).Name}{path}, but its class has no such member, so the value is dropped. "
-                    + "That is right if the member was removed. If it was renamed, roll back, and keep its stored name with an attribute"
+                $"read of {member}",
+                $"A stored state has a value for {member}, but its class has no such member, so {_format.Name} drops the value. That is "
+                    + "right if the member was removed. If it is new or was renamed, stop this version. The default serializer keeps such values"
             );
         }
+
+        schedule.NotePassed(began);
     }
 
-    private string? FindDroppedMember<T>(BinaryData input)
-    {
-        try
-        {
-            var stored = JsonElement.Parse(input.ToMemory().Span, ExactJson.Limits);
-            return DroppedMembers.Find(stored, JsonElement.Parse(Rewrite<T>(input).ToMemory().Span, ExactJson.Limits));
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            // The format is no JSON, or the state cannot be serialized. A write of it then fails with the reason, and drops nothing.
-            return null;
-        }
-    }
-
-    /// <summary>Serializes a copy in the stored format. The application's callbacks must not change the grain's state.</summary>
-    private BinaryData Rewrite<T>(BinaryData input)
-    {
-        T copy = Read<T>(input);
-        if (!ExactJson.IsExact(input))
-        {
-            return _configured.Serialize(copy);
-        }
-
-        return !_isDefault && OrleansData.Includes<T>() ? _exact.SerializeAround(copy, _configured) : _exact.Serialize(copy, out _);
-    }
-
-    private BinaryData Serialize<T>(T state, out bool isDoubtful)
-    {
-        isDoubtful = false;
-        if (_isDefault)
-        {
-            return _exact.Serialize(state, out isDoubtful);
-        }
-
-        return OrleansData.Includes<T>() ? _exact.SerializeAround(state, _configured) : _configured.Serialize(state);
-    }
-
-    private CheckSchedule ScheduleOf<T>() => _schedules.GetOrAdd(typeof(T), static _ => new CheckSchedule());
+    private CheckSchedule ScheduleOf<T>(bool isRead) =>
+        _schedules.GetOrAdd((typeof(T), isRead), static (_, self) => new CheckSchedule(self._format.IsDefault, self._time), this);
 
     private void Count<T>(bool isRejected)
     {
         ProviderMetrics.CountLossyWrite(typeof(T), isRejected);
         if (isRejected)
         {
-            ScheduleOf<T>().NoteFailed();
+            ScheduleOf<T>(isRead: false).NoteFailed();
         }
     }
 }

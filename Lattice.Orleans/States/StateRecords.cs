@@ -58,19 +58,24 @@ internal sealed class StateRecords(
             );
 
     /// <summary>Returns null if the state does not exist.</summary>
-    public StoredState<T>? ToStored<T>(ReadState state) =>
-        state.Bytes is null ? null : new(state.Id.Grain, Deserialize<T>(state), state.Record!.ExpiresAt, PositionOf(state.Id));
-
-    public T Deserialize<T>(ReadOnlyMemory<byte> bytes) => serializer.Deserialize<T>(new BinaryData(bytes));
+    public async ValueTask<StoredState<T>?> ToStoredAsync<T>(ReadState state, CancellationToken cancellation) =>
+        state.Bytes is null
+            ? null
+            : new(
+                state.Id.Grain,
+                await DeserializeAsync<T>(state, cancellation).ConfigureAwait(false),
+                state.Record!.ExpiresAt,
+                PositionOf(state.Id)
+            );
 
     /// <summary>Deserializes a state that exists, for a caller that reads many and has to learn which one fails.</summary>
-    public T Deserialize<T>(ReadState state)
+    public async ValueTask<T> DeserializeAsync<T>(ReadState state, CancellationToken cancellation)
     {
         try
         {
-            return Deserialize<T>(state.Bytes!.Value);
+            return await serializer.ReadAsync<T>(new BinaryData(state.Bytes!.Value), cancellation).ConfigureAwait(false);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not (LatticeException or OperationCanceledException))
         {
             throw new InvalidOperationException(
                 $"The state '{state.Id.Name}' of the grain {state.Id.Grain} cannot be read as {typeof(T).Name}. Correct the class or the "

@@ -2,6 +2,7 @@ using System.Text;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
+using Lattice.Orleans.Json;
 using Lattice.Orleans.States;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -145,7 +146,9 @@ internal sealed class FormerStorage(
     /// <summary>Does nothing if another activation was faster.</summary>
     private async Task CopyAsync<T>(StateId id, GrainState<T> former, CancellationToken cancellation)
     {
-        ReadOnlyMemory<byte> bytes = states.Serializer.SerializeChecked(former.State, id.Grain).ToMemory();
+        WrittenState written = states.Serializer.WriteChecked(former.State, id.Grain);
+        await states.Serializer.RequireRegisteredAsync(written.Classes, cancellation).ConfigureAwait(false);
+        ReadOnlyMemory<byte> bytes = written.Bytes.ToMemory();
         byte[] key = states.KeyOf(id);
         Operation receipt = Receipts.Put(id, new CopyReceipt(id.Name, id.Grain.ToString(), former.ETag, IsSame(former.State, bytes)));
         var copy = new Command([Condition.IsAbsent(key)], [.. states.Parts.Write(key, bytes, options.Compress).Writes, receipt]);
@@ -154,17 +157,11 @@ internal sealed class FormerStorage(
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         try
         {
+            object? copied = own is [] ? null : states.Serializer.Deserialize<T>(written.Bytes);
             EntryChange[] entries =
             [
                 .. own.SelectMany(index =>
-                    EntryChange.Between(
-                        index,
-                        id,
-                        before: null,
-                        index.EntryOf(new ReadState(id, Record: null, bytes)),
-                        timeToLive: null,
-                        renews: false
-                    )
+                    EntryChange.Between(index, id, before: null, index.EntryOf(id, copied), timeToLive: null, renews: false)
                 ),
             ];
             await StateCommit.ExecuteAsync(lattice, copy, entries, items: [], indexes.Time, cancellation).ConfigureAwait(false);
@@ -179,14 +176,14 @@ internal sealed class FormerStorage(
 
     private bool IsSame<T>(T former, ReadOnlyMemory<byte> copy)
     {
-        T read = states.Deserialize<T>(copy);
+        T read = states.Serializer.Deserialize<T>(new BinaryData(copy));
         if (Fingerprint(former) is { } expected && expected == Fingerprint(read))
         {
             return true;
         }
 
         // Fields that get a new value with each read, or cannot be compared, leave only the serialized states to compare.
-        bool isComparable = Fingerprint(read) is { } first && first == Fingerprint(states.Deserialize<T>(copy));
+        bool isComparable = Fingerprint(read) is { } first && first == Fingerprint(states.Serializer.Deserialize<T>(new BinaryData(copy)));
         return !isComparable && Serialize(former).SequenceEqual(Serialize(read));
 
         ReadOnlySpan<byte> Serialize(T state) => states.Serializer.Serialize(state).ToMemory().Span;

@@ -29,7 +29,9 @@ internal sealed class KnownEntries
         {
             // The grain has come from another silo, or an earlier write was applied late.
             ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
-            before = new Known(revision, [.. after.Select(next => next.Index.StoredEntryOf(stored))], stored.Record?.ExpiresAt is not null);
+            byte[]?[] entries = await Task.WhenAll(after.Select(next => next.Index.StoredEntryOfAsync(stored, cancellation).AsTask()))
+                .ConfigureAwait(false);
+            before = new Known(revision, entries, stored.Record?.ExpiresAt is not null);
         }
 
         for (int i = 0; i < before.Entries.Length; i++)

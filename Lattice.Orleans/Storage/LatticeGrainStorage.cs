@@ -3,6 +3,7 @@ using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
+using Lattice.Orleans.Json;
 using Lattice.Orleans.Serializers;
 using Lattice.Orleans.States;
 using Microsoft.Extensions.DependencyInjection;
@@ -43,7 +44,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         string service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
         ProviderClients clients = services.GetRequiredService<ProviderClients>();
         Lazy<StateKind[]> kinds = new(() => Array.FindAll(services.GetRequiredService<StateKind[]>(), kind => kind.Storage == name));
-        var serializer = new StateSerializer(services, _options.GrainStorageSerializer, _options.AllowLossyWrites);
+        var serializer = new StateSerializer(services, _options, _options.GrainStorageSerializer, _options.AllowLossyWrites);
         States = new StateRecords(service, () => clients.GetAsync(_options), serializer, kinds);
         Indexes = new StorageIndexes(name, States, _options.Indexes, IsMovingAsync, services);
         _writer = new StateWriter(States, Indexes, _options, new SameClusterCheck(service, _options, clients), _logger);
@@ -107,6 +108,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private async Task LoadAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
+        IGrainContext? activation = _contexts.GrainContext;
         if (StatesElsewhere.MayBeOfOtherProvider(grainState))
         {
             await _elsewhere.RequireNotInOtherProviderAsync<T>(id, cancellation).ConfigureAwait(true);
@@ -126,9 +128,12 @@ internal partial class LatticeGrainStorage : IGrainStorage
             await _elsewhere.RequireNoUnfinishedMoveAsync(id, cancellation).ConfigureAwait(outbox is not null);
         }
 
-        T? state = stored is { } bytes ? States.Deserialize<T>(bytes) : NewState<T>();
+        (T? state, StateObjects? kept) = stored is { } bytes
+            ? await States.Serializer.LoadAsync<T>(new BinaryData(bytes), cancellation).ConfigureAwait(outbox is not null)
+            : (NewState<T>(), null);
+        MigrationGuard.NoteKeptValues(kept is null ? null : activation);
         grainState.State = state ?? NewState<T>();
-        grainState.ETag = StateETag.Of(record).ToString();
+        grainState.ETag = KeptByETag.Attach(StateETag.Of(record), kept);
         grainState.RecordExists = stored is not null;
         if (outbox?.Discard() == true)
         {
@@ -177,15 +182,10 @@ internal partial class LatticeGrainStorage : IGrainStorage
     private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
     {
         Indexes.Uncovered.CheckWrite(id, typeof(T));
-        BinaryData state = States.Serializer.SerializeChecked(grainState.State, id.Grain);
         StateIndex[] indexes = Indexes.Of(typeof(T));
-        object? indexed = indexes.Length == 0 ? null : ReadBackForIndexes(id, grainState.State, state, indexes);
-        (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
-            States.KeyOf(id),
-            state.ToMemory(),
-            _options.Compress,
-            _options.TimeToLiveOf(typeof(T))
-        );
+        (WrittenState written, IReadOnlyList<Operation> writes, object? indexed) = Serialize(id, grainState, indexes);
+        int length = written.Bytes.Length;
+        await States.Serializer.RequireRegisteredAsync(written.Classes, cancellation).ConfigureAwait(true);
         ulong revision;
         try
         {
@@ -200,7 +200,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
                     + $"the indexed value. Of the indexes of this state, {longest} has the longest key."
             );
         }
-        catch (LatticeRequestException e) when (state.ToMemory().Length + BytesOfEvents(items) > StateParts.MaxBytes)
+        catch (LatticeRequestException e) when (length + BytesOfEvents(items) > StateParts.MaxBytes)
         {
             string events = BytesOfEvents(items) is > 0 and var bytes ? $", plus {bytes} bytes of events," : "";
 
@@ -208,13 +208,27 @@ internal partial class LatticeGrainStorage : IGrainStorage
             string remedy = e.Reason == RefusalReason.Malformed ? "Make it smaller, or set the storage's option Compress." : e.Message;
             throw new LatticeRequestException(
                 e.Reason,
-                $"The state '{id.Name}' of the grain {id.Grain} has {state.ToMemory().Length} bytes{events} and was not stored. "
+                $"The state '{id.Name}' of the grain {id.Grain} has {length} bytes{events} and was not stored. "
                     + $"By default, a state can have 4 MB, including its events. {remedy}"
             );
         }
 
-        grainState.ETag = new StateETag(revision, parts).ToString();
+        grainState.ETag = KeptByETag.Attach(new StateETag(revision, Parts: writes.Count - 1), written.Kept);
         grainState.RecordExists = true;
+    }
+
+    /// <summary>Only the operations have the bytes of the state afterwards.</summary>
+    private (WrittenState Written, IReadOnlyList<Operation> Writes, object? Indexed) Serialize<T>(
+        StateId id,
+        IGrainState<T> grainState,
+        StateIndex[] indexes
+    )
+    {
+        using var buffer = new JsonOutput();
+        WrittenState written = States.Serializer.WriteChecked(grainState.State, id.Grain, KeptByETag.Find(grainState.ETag), buffer);
+        object? indexed = indexes.Length == 0 ? null : ReadBackForIndexes(id, grainState.State, written.Bytes, indexes);
+        TimeSpan? timeToLive = _options.TimeToLiveOf(typeof(T));
+        return (written, States.Parts.Write(States.KeyOf(id), written.Bytes.ToMemory(), _options.Compress, timeToLive).Writes, indexed);
     }
 
     /// <summary>Returns the state as lookups and builds will see it. Its entries have to be computed from that.</summary>

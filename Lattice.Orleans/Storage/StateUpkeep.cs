@@ -16,11 +16,10 @@ namespace Lattice.Orleans.Storage;
 internal sealed record DataProvider(string Name, LatticeProviderOptions Options);
 
 /// <summary>Announces the silo in each cluster that has data of the application, and adds its states to the layout there.</summary>
-internal sealed partial class StateUpkeep : Upkeep
+internal sealed class StateUpkeep : Upkeep
 {
     private readonly ProviderClients _clients;
     private readonly ClusterOptions _cluster;
-    private readonly ILogger _logger;
     private readonly SiloWarnings _warnings;
     private readonly List<Target> _targets = [];
     private readonly Lazy<FormerStorage[]> _moves;
@@ -28,7 +27,7 @@ internal sealed partial class StateUpkeep : Upkeep
     public StateUpkeep(IServiceProvider services, ILogger<StateUpkeep> logger)
         : base("its states", ProviderClock.Of(services), logger)
     {
-        (_clients, _logger) = (services.GetRequiredService<ProviderClients>(), logger);
+        _clients = services.GetRequiredService<ProviderClients>();
         _moves = new(() =>
             [.. services.GetKeyedServices<LatticeGrainStorage>(KeyedService.AnyKey).Select(s => s.Former).OfType<FormerStorage>()]
         );
@@ -87,33 +86,8 @@ internal sealed partial class StateUpkeep : Upkeep
         }
 
         // Status finds an application by its layout. One that has only journals would have none.
-        if (layout.Version == 0 && _warnings.Texts is not null)
-        {
-            layout = layout with { };
-        }
-
-        string self = $"'{target.Announcer.Plain.Application}' with the ClusterId '{_cluster.ClusterId}'";
-        if (_cluster.ServiceId != ClusterOptions.DefaultServiceId || layout.Owner == self)
-        {
-            return layout;
-        }
-
-        if (layout.Owner is { } other && !target.HasWarned)
-        {
-            target.HasWarned = true;
-            LogShared(self, other);
-        }
-
-        // Two running applications would otherwise replace each other's name all the time.
-        return target.HasClaimed ? layout : layout with { Owner = self };
+        return layout.Version == 0 && _warnings.Texts is not null ? layout with { } : layout;
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The application {Self} has the default ServiceId, and so has {Other}. They share their states, reminders and streams. "
-            + "Unless they are one application, set ClusterOptions.ServiceId in one of them, which then begins without data"
-    )]
-    private partial void LogShared(string self, string other);
 
     /// <summary>The providers that use one cluster.</summary>
     private sealed record Target(LatticeProviderOptions Options, Announcer Announcer)
@@ -121,7 +95,5 @@ internal sealed partial class StateUpkeep : Upkeep
         public HashSet<DeclaredState> States { get; } = [];
 
         public bool HasClaimed { get; set; }
-
-        public bool HasWarned { get; set; }
     }
 }

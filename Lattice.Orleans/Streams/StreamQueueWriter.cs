@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
@@ -85,6 +86,8 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
 
     private async Task SendAsync(List<Waiting> batch)
     {
+        // The loop is background work, which makes no spans. The batch belongs to the trace of its first caller.
+        Activity.Current = batch.Find(waiting => waiting.Caller is { IsStopped: false })?.Caller;
         try
         {
             await AppendAsync(batch).ConfigureAwait(false);
@@ -264,6 +267,8 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
     private sealed record Waiting(IReadOnlyList<ReadOnlyMemory<byte>> Events, Command Command)
     {
         public TaskCompletionSource<CommandResult> Stored { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Activity? Caller { get; } = Activity.Current;
 
         public int Bytes { get; } = Events.Sum(value => value.Length) + Command.Operations.Sum(operation => operation.Value.Length);
 

@@ -4,6 +4,7 @@ using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
+using Lattice.Orleans.Json;
 using Lattice.Orleans.Serializers;
 using Lattice.Protocol.Threading;
 using Orleans.Storage;
@@ -38,6 +39,12 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
     private ReadOnlyMemory<byte>? _header;
     private ulong _revision;
     private string? _etag;
+
+    // Needed only if the application has a copier of its own, whose copies lack the values of other versions.
+    private StateObjects? _kept;
+
+    // The classes of the states that the next store writes.
+    private readonly HashSet<ObjectShape> _classes = [];
 
     /// <summary>
     /// Reads the stored state. A store whose outcome was unknown, even that of an earlier activation, has either happened before or is
@@ -83,8 +90,9 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
                 .ConfigureAwait(false);
             if (states.All(state => state?.Revision < fence.Revision))
             {
+                List<PendingTransactionState<TState>> loaded = await DeserializeAsync(states!).ConfigureAwait(false);
                 (_header, _revision, _etag) = (value, fence.Revision, ETagOf(header));
-                return ResponseOf(header, states!);
+                return ResponseOf(header, loaded);
             }
 
             stored = await lattice.GetAsync(_headerKey).ConfigureAwait(false);
@@ -116,6 +124,8 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
             throw new InconsistentStateException("The ETag is not that of the loaded state. Nothing was stored.", _etag, expectedETag);
         }
 
+        _classes.Clear();
+
         // Encodes everything before the first await, because the caller continues to change the metadata.
         IReadOnlyList<IReadOnlyList<Operation>> commands = Plan(
             header,
@@ -125,6 +135,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
             abortAfter ?? long.MaxValue
         );
         _header = null;
+        await serializer.RequireRegisteredAsync(_classes, CancellationToken.None).ConfigureAwait(false);
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         foreach (IReadOnlyList<Operation> operations in commands)
         {
@@ -159,7 +170,9 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
     )
     {
         long committed = Math.Max(commitUpTo, header.Committed);
-        var commands = new StoreCommands(header, changed => Operation.Put(_headerKey, Serialize(changed)));
+        var commands = new StoreCommands(header, changed =>
+            Operation.Put(_headerKey, serializer.WriteChecked(changed, grain).Bytes.ToMemory())
+        );
 
         // The committed state replaces earlier ones.
         List<PendingTransactionState<TState>> needed =
@@ -179,12 +192,22 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
         return commands.Commit(committed, metadata, state => Operation.Delete(KeyOf(state)));
     }
 
-    private TransactionalStorageLoadResponse<TState> ResponseOf(TransactionHeader header, LatticeRecord[] states)
+    private async Task<List<PendingTransactionState<TState>>> DeserializeAsync(LatticeRecord[] records)
     {
-        List<PendingTransactionState<TState>> stored =
-        [
-            .. states.Select(state => Deserialize<PendingTransactionState<TState>>(state.Value)),
-        ];
+        List<PendingTransactionState<TState>> states = [];
+        foreach (LatticeRecord record in records)
+        {
+            (PendingTransactionState<TState> state, _kept) = await serializer
+                .LoadAsync<PendingTransactionState<TState>>(new BinaryData(record.Value), CancellationToken.None)
+                .ConfigureAwait(false);
+            states.Add(state);
+        }
+
+        return states;
+    }
+
+    private TransactionalStorageLoadResponse<TState> ResponseOf(TransactionHeader header, List<PendingTransactionState<TState>> stored)
+    {
         return new TransactionalStorageLoadResponse<TState>(
             _etag,
             stored.Find(state => state.SequenceId == header.Committed)?.State ?? new TState(),
@@ -196,7 +219,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
 
     private TransactionHeader HeaderOf(ReadOnlyMemory<byte> value)
     {
-        TransactionHeader header = value.IsEmpty ? new() : Deserialize<TransactionHeader>(value);
+        TransactionHeader header = value.IsEmpty ? new() : serializer.Deserialize<TransactionHeader>(new BinaryData(value));
         RecordFormat.Check(header.Format, "The transactional state of the grain");
         return header;
     }
@@ -205,7 +228,11 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
 
     private byte[] KeyOf(long state) => [.. prefix, .. Encoding.ASCII.GetBytes(state.ToString(CultureInfo.InvariantCulture))];
 
-    private ReadOnlyMemory<byte> Serialize<T>(T value) => serializer.SerializeChecked(value, grain).ToMemory();
-
-    private T Deserialize<T>(ReadOnlyMemory<byte> value) => serializer.Deserialize<T>(new BinaryData(value));
+    private ReadOnlyMemory<byte> Serialize(PendingTransactionState<TState> state)
+    {
+        WrittenState written = serializer.WriteChecked(state, grain, _kept);
+        _kept = written.Kept;
+        _classes.UnionWith(written.Classes);
+        return written.Bytes.ToMemory();
+    }
 }

@@ -17,7 +17,7 @@ internal sealed class LatticeTransactionalStateStorageFactory(
 ) : ITransactionalStateStorageFactory
 {
     private readonly byte[] _prefix = RecordKey.Prefix(cluster.Value.ServiceId, Folders.Transactions);
-    private readonly StateSerializer _serializer = new(silo, options.GrainStorageSerializer, options.AllowLossyWrites);
+    private readonly StateSerializer _serializer = new(silo, options, options.GrainStorageSerializer, options.AllowLossyWrites);
 
     /// <inheritdoc/>
     public ITransactionalStateStorage<TState> Create<TState>(string stateName, IGrainContext context)

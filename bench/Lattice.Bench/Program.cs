@@ -14,6 +14,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     StandbyCommand.Create(),
     GrantsCommand.Create(),
     GrainsCommand.Create(),
+    SerializerCommand.Create(),
     NeighboursCommand.Create(),
     OverloadCommand.Create(),
     WatchCommand.Create(),

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 using Orleans.Streams;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
@@ -10,6 +11,7 @@ builder.Logging.SetMinimumLevel(LogLevel.Critical);
 builder.Services.AddLatticeClient(options => options.Gateways.Add("127.0.0.1:30001"));
 builder.UseOrleans(silo =>
     silo.ConfigureEndpoints(IPAddress.Loopback, siloPort: 11111, gatewayPort: 30000)
+        .Configure<ClusterOptions>(options => options.ServiceId = "orders")
         .UseLatticeClustering()
         .AddLatticeGrainStorage("PubSubStore")
         .AddLatticeStreams("events")

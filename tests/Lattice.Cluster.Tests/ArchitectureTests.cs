@@ -51,8 +51,8 @@ public sealed class ArchitectureTests
             + "Standby Server",
         ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications",
         ["Lattice.Orleans"] =
-            "Connections Json Serializers Layouts Membership Directories Streams Reminders States Indexes Storage Journals Transactions "
-            + "Moves Hosting",
+            "Connections Json Layouts Classes Serializers Membership Directories Streams Reminders States Indexes Storage Journals "
+            + "Transactions Moves Hosting",
         ["Lattice.Cli"] =
             "Output Cluster Configuration Certificates Operations Benchmark Applications Import Export Status Backup Archives Dev Commands",
     };

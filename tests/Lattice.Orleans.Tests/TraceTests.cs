@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Lattice.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
+using Orleans.Streams;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests;
@@ -38,6 +40,15 @@ public sealed class TraceTests(LatticeFixture lattice) : IClassFixture<LatticeFi
         Assert.Contains("get test", _spans);
         Assert.Contains("transaction test", _spans);
         Assert.Contains("lattice.write", _spans);
+
+        _spans.Clear();
+        using (new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start())
+        {
+            IStreamProvider streams = application.GetSiloServiceProvider().GetRequiredKeyedService<IStreamProvider>("events");
+            await streams.GetStream<int>("traced", "1").OnNextAsync(1);
+        }
+
+        Assert.Contains("transaction test", _spans);
         await lattice.Client.PutAsync("watched", "1");
         Assert.True(await change);
     }

@@ -14,7 +14,8 @@ builder.Services.AddLatticeClient(options =>
     options.Gateways.Add(builder.Configuration["Gateway"]!);
 });
 builder.UseOrleans(silo =>
-    silo.Configure<ClusterOptions>(o => o.ClusterId = o.ServiceId = "club")
+    (builder.Configuration.GetValue<bool>("Undeclared") ? silo : Release.DeclareChanges(silo))
+        .Configure<ClusterOptions>(o => o.ClusterId = o.ServiceId = "club")
         .ConfigureEndpoints(IPAddress.Loopback, builder.Configuration.GetValue<int>("SiloPort"), gatewayPort: 0)
         .UseLatticeClustering()
         .UseLatticeGrainDirectoryAsDefault()
@@ -33,6 +34,8 @@ LatticeGrainStates states = app.Services.GetRequiredService<LatticeGrainStates>(
 app.MapGet("/orleans", () => typeof(Silo).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
 app.MapGet("/change/{key}", (string key, int number, string email) => grains.GetGrain<IMemberGrain>(key).ChangeAsync(number, email));
 app.MapGet("/deactivate/{key}", (string key) => grains.GetGrain<IMemberGrain>(key).Cast<IGrainManagementExtension>().DeactivateOnIdle());
+app.MapGet("/contact/{key}", (string key) => grains.GetGrain<IContactGrain>(key).ExtendAsync());
+app.MapGet("/contact/{key}/stored", async (string key) => $"{(await states.ReadAsync<Contact>(GrainId.Create("contact", key)))?.State}");
 app.MapGet("/redeliver", () => app.Services.RedeliverLatticeDeadLettersAsync("events"));
 app.MapGet("/clock/start", () => grains.GetGrain<IClockGrain>(0).StartAsync());
 app.MapGet("/clock", () => grains.GetGrain<IClockGrain>(1).AddAsync(0));

@@ -14,17 +14,22 @@ internal sealed class VersionedSilo : IDisposable
     private readonly Uri _address = new($"http://127.0.0.1:{Ports.Free()}");
     private readonly LongProcess _process;
 
-    public VersionedSilo(string program, string gateway) =>
+    public VersionedSilo(string program, string gateway, params string[] settings) =>
         _process = new LongProcess(
-            new ProcessStartInfo(program, [$"--Gateway={gateway}", $"--SiloPort={Ports.Free()}", $"--urls={_address}"])
+            new ProcessStartInfo(program, [$"--Gateway={gateway}", $"--SiloPort={Ports.Free()}", $"--urls={_address}", .. settings])
         );
 
     public string Output => _process.Output;
 
     /// <summary>Builds a version from the packages, and returns the path of its program.</summary>
-    public static string Build(PackageUser user, string orleans, string symbol)
+    /// <param name="user">Has the packages of this checkout.</param>
+    /// <param name="orleans">The version of Orleans.</param>
+    /// <param name="symbol">Chooses the version of the application.</param>
+    /// <param name="release">The former release whose packages it uses instead; null if none.</param>
+    public static string Build(PackageUser user, string orleans, string symbol, string? release = null)
     {
-        string folder = user.Folder($"{orleans}-{symbol}");
+        string folder = user.Folder($"{orleans}-{symbol}{release}");
+        string feed = release is null ? "" : LatticeBinary.Build($"{release}-packages");
         foreach (string source in Directory.GetFiles(Path.Combine(Repository.Root, "tests", "Lattice.VersionedApplication"), "*.cs"))
         {
             File.Copy(source, Path.Combine(folder, Path.GetFileName(source)));
@@ -39,11 +44,12 @@ internal sealed class VersionedSilo : IDisposable
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
                 <DefineConstants>{symbol}</DefineConstants>
+                <RestoreAdditionalProjectSources>{feed}</RestoreAdditionalProjectSources>
                 <RunAnalyzers>false</RunAnalyzers>
                 <ServerGarbageCollection>false</ServerGarbageCollection>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="LatticeKv.Orleans" Version="*" />
+                <PackageReference Include="LatticeKv.Orleans" Version="{(release is null ? "*" : $"[{release}]")}" />
                 <PackageReference Include="Microsoft.Orleans.Server" Version="{orleans}" />
               </ItemGroup>
             </Project>

@@ -6,7 +6,10 @@ using Xunit.Abstractions;
 
 namespace Lattice.Orleans.Tests.Layouts;
 
-/// <summary>Draws rolling and blue-green deployments of an application under load, on a cluster that splits a group meanwhile.</summary>
+/// <summary>
+/// Draws rolling and blue-green deployments and rollbacks of an application and its classes, under load, on a cluster that splits a
+/// group meanwhile.
+/// </summary>
 [Full(Part.Applications)]
 public sealed class DeploymentModelTests(ITestOutputHelper output)
 {
@@ -25,13 +28,19 @@ public sealed class DeploymentModelTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Each_subscriber_gets_each_acknowledged_event_in_order_and_no_login_has_two_owners(int seed)
+    public async Task No_acknowledged_event_or_value_is_lost_and_no_login_has_two_owners(int seed)
     {
         var random = new Random(seed);
-        NewsVersion version = _running = new NewsVersion(Queues: random.Next(1, 7)) { Logins = DrawIndex(random), HasPubSubStore = true };
+        NewsVersion version = _running = new NewsVersion(Queues: random.Next(1, 7))
+        {
+            Logins = DrawIndex(random),
+            HasPubSubStore = true,
+            Profiles = 1,
+        };
         await using var lattice = new LatticeFixture();
         await lattice.InitializeAsync();
         await using NewsApplication news = await NewsApplication.StartAsync(version, lattice.Client);
+        var profiles = new ProfileLoad(news, seed);
 
         Task deployments = news.UnderLoadAsync(async () =>
         {
@@ -39,7 +48,7 @@ public sealed class DeploymentModelTests(ITestOutputHelper output)
             for (int step = 0; step < Steps; step++)
             {
                 version = step % 2 == 0 ? version with { Queues = random.Next(1, 7), Relays = random.Next(2) == 0 } : version;
-                version = version with { Logins = DrawIndex(random) };
+                version = version with { Logins = DrawIndex(random), Profiles = profiles.DrawVersion(random) };
                 NewsVersion next = DrawClasses(version, random);
                 bool kills = random.Next(3) == 0;
                 await Task.WhenAll(
@@ -48,13 +57,19 @@ public sealed class DeploymentModelTests(ITestOutputHelper output)
                 );
             }
 
-            await RollAsync(news, version, kills: false);
+            // This version has most members of the others.
+            await RollAsync(news, version with { Profiles = 2 }, kills: false);
             var wanted = new QueuePlan(version.Queues, version.Relays);
             await news.AwaitLayoutAsync(layout => layout.Plan == wanted && layout.Drain is null, "the last plan");
             await Eventually.HoldsAsync(() => _refused > 0, OrderApplication.Timeout, "a duplicate is refused");
         });
-        await Task.WhenAll([deployments, .. Enumerable.Range(0, Claimants).Select(_ => ClaimAsync(news, deployments))]);
+        await Task.WhenAll([
+            deployments,
+            profiles.RunAsync(deployments),
+            .. Enumerable.Range(0, Claimants).Select(_ => ClaimAsync(news, deployments)),
+        ]);
 
+        Assert.True(profiles.Checks > 100, $"Only {profiles.Checks} profiles were compared.");
         await AssertOneOwnerEachAsync(news, version.Logins);
         await news.AssertReceivedInOrderAsync<BillingGrain>();
         await news.AssertReceivedInOrderAsync<MailGrain>();

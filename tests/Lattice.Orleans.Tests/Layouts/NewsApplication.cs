@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
+using Lattice.Orleans.Tests.Classes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
@@ -24,6 +25,9 @@ internal sealed record NewsVersion(int Queues, bool Relays = false, bool HasBill
     public bool HasPubSubStore { get; init; }
 
     public bool HasArchive { get; init; } = true;
+
+    /// <summary>The version of the classes of profiles; null if the silo stores none.</summary>
+    public int? Profiles { get; init; }
 }
 
 /// <summary>An explicit subscriber of <see cref="NewsReader.Streams"/>.</summary>
@@ -274,6 +278,11 @@ internal sealed class NewsApplication : IAsyncDisposable
         if (version.HasPubSubStore)
         {
             silo.AddLatticeGrainStorage("PubSubStore");
+        }
+
+        if (version.Profiles is { } profiles)
+        {
+            silo.WithVersion(profiles);
         }
 
         silo.ConfigureLogging(logging => logging.AddProvider(Log))

@@ -2,7 +2,6 @@ using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Orleans.Storage;
 using Orleans.TestingHost;
@@ -24,12 +23,9 @@ internal sealed class DocumentGrain(
     public Task<string> ReadAsync() => Task.FromResult(draft.State.Item + published.State.Item);
 }
 
-public sealed class StateLayoutTests : IDisposable
+public sealed class StateLayoutTests
 {
     private readonly InMemoryLatticeClient _lattice = new();
-    private readonly RecordedLog _log = new();
-
-    public void Dispose() => _log.Dispose();
 
     [Theory]
     [InlineData(null)]
@@ -100,31 +96,26 @@ public sealed class StateLayoutTests : IDisposable
         );
     }
 
-    [Fact]
-    public async Task A_second_application_with_the_default_service_id_is_warned()
+    [Theory]
+    [InlineData("default")]
+    [InlineData("dev")]
+    public async Task A_second_application_with_a_default_service_id_starts_only_with_the_line_that_it_prints(string service)
     {
-        await using TestCluster first = await StartWithDefaultServiceAsync();
-        Assert.DoesNotContain(_log.Entries, IsWarning);
+        await RunAsync("production", _ => { });
+        long records = await _lattice.ScanAsync().CountAsync();
 
-        await using TestCluster second = await StartWithDefaultServiceAsync();
+        Exception refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => RunAsync("staging", _ => { }));
 
-        Assert.Contains(_log.Entries, entry => IsWarning(entry) && entry.Contains(first.Options.ClusterId, StringComparison.Ordinal));
+        Assert.Equal(records, await _lattice.ScanAsync().CountAsync());
+        string[] line = refused.Message.Split("silo.UseLatticeDataOf(")[1].Split('"');
+        Assert.Equal("production", line[3]);
+        await RunAsync("staging", silo => silo.UseLatticeDataOf(line[1], line[3]));
+        await RunAsync("production", _ => { });
 
-        static bool IsWarning(string entry) => entry.Contains("has the default ServiceId", StringComparison.Ordinal);
-    }
-
-    private async Task<TestCluster> StartWithDefaultServiceAsync()
-    {
-        TestCluster silos = await TestSilos.StartAsync(_lattice, ClusterOptions.DefaultServiceId, silo =>
-            silo.ConfigureLogging(logging => logging.AddProvider(_log)).AddLatticeGrainStorageAsDefault()
-        );
-        await Eventually.HoldsAsync(
-            () => new LayoutRecords(_lattice, ClusterOptions.DefaultServiceId).ReadAsync(default),
-            layout => layout.Owner?.Contains(silos.Options.ClusterId, StringComparison.Ordinal) == true,
-            OrderApplication.Timeout,
-            "the application has stored its name"
-        );
-        return silos;
+        Task RunAsync(string cluster, Action<ISiloBuilder> configure) =>
+            LoneSilo.RunAsync(_lattice, service, silo =>
+                configure(silo.Configure<ClusterOptions>(o => o.ClusterId = cluster).AddLatticeGrainStorageAsDefault())
+            );
     }
 
     private void AddTwoStorages(ISiloBuilder silo, string? client) =>

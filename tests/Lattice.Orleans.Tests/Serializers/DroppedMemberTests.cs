@@ -12,29 +12,30 @@ public sealed class DroppedMemberTests : IDisposable
     public void Dispose() => _silo.Dispose();
 
     [Theory]
-    [InlineData("""{"$id":"1","Value":{"$id":"2","Credit":100}}""", false)]
-    [InlineData("""{"$id":"exact","Value":{"$id":"1","Credit":100,"$ids":"7"},"$ids":"0"}""", false)]
-    [InlineData("""{"$id":"exact","Former":{"$id":"1","Credit":100},"$ids":"0"}""", false, "Former")]
-    [InlineData("""{"Value":{"Credit":100}}""", true)]
-    public void A_silo_warns_once_of_a_value_that_the_next_write_drops(string stored, bool isChosen, string owner = "Value")
+    [InlineData("""{"Value":{"Credit":100}}""", 1)]
+    [InlineData("""{"Value":{"Credit":0,"Note":null,"Tags":[]}}""", 0)]
+    public async Task A_silo_with_a_chosen_serializer_warns_once_of_a_value_that_the_next_write_drops(string stored, int warnings)
     {
-        StateSerializer serializer = _silo.CreateSerializer(isChosen ? new Layouts.PlainJson() : null);
+        StateSerializer serializer = _silo.CreateSerializer(new Layouts.PlainJson());
 
-        serializer.Deserialize<Box<Customer>>(new BinaryData(stored));
-        serializer.Deserialize<Box<Customer>>(new BinaryData(stored));
+        await serializer.LoadAsync<Box<Customer>>(new BinaryData(stored), default);
+        await serializer.LoadAsync<Box<Customer>>(new BinaryData(stored), default);
 
-        Assert.Contains($"has a value for Box`1.{owner}.Credit,", Assert.Single(Warnings()), StringComparison.Ordinal);
-        Assert.Single(_silo.Log.Entries, entry => entry.Contains("so the value is dropped", StringComparison.Ordinal));
+        Assert.Equal(warnings, Warnings().Count(text => text.Contains(".Value.Credit, but its class", StringComparison.Ordinal)));
+        Assert.Equal(warnings, _silo.Log.Entries.Count(entry => entry.Contains("drops the value", StringComparison.Ordinal)));
     }
 
     [Theory]
-    [InlineData("""{"$id":"exact","Credit":100,"$ids":"1"}""")]
-    [InlineData("""{"$id":"exact","#_balance":100}""")]
-    [InlineData("""{"$id":"1","Credit":0,"Note":null,"Tags":[]}""")]
-    public void A_member_that_is_found_or_empty_causes_no_warning(string stored)
+    [InlineData("""{"$id":"1","Value":{"$id":"2","Credit":100}}""")]
+    [InlineData("""{"$id":"exact","Value":{"$id":"1","Credit":100,"$ids":"7"},"$ids":"0"}""")]
+    [InlineData("""{"$id":"exact","Former":{"$id":"1","Credit":100}}""")]
+    public async Task The_default_serializer_keeps_the_value_of_a_member_that_no_known_version_has(string stored)
     {
-        _silo.CreateSerializer().Deserialize<Customer>(new BinaryData(stored));
+        StateSerializer serializer = _silo.CreateSerializer();
 
+        (Box<Customer> state, _) = await serializer.LoadAsync<Box<Customer>>(new BinaryData(stored), default);
+
+        Assert.Contains("\"Credit\":100", $"{serializer.Serialize(state)}", StringComparison.Ordinal);
         Assert.Empty(Warnings());
     }
 
@@ -44,7 +45,6 @@ public sealed class DroppedMemberTests : IDisposable
         const string Stored = """{"$id":"exact","Removed":"x","$ids":"0@1/2"}""";
 
         Assert.Null(_silo.CreateSerializer().Deserialize<Leaf>(new BinaryData(Stored)).Inserted);
-        Assert.Contains("Leaf.Removed", Assert.Single(Warnings()), StringComparison.Ordinal);
         Assert.EndsWith("\"$ids\":\"0@1/3\"}", _silo.CreateSerializer().Serialize(new Leaf()).ToString(), StringComparison.Ordinal);
     }
 

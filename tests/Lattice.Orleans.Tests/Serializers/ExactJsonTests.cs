@@ -169,29 +169,87 @@ public sealed class ExactJsonTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_was_renamed_is_found_by_its_id()
+    public void A_member_whose_id_was_stored_with_another_name_needs_a_declaration()
     {
         var tags = new Box<HashSet<string>> { Value = new(StringComparer.OrdinalIgnoreCase) { "a" } };
-        string customer = Write(Customer.Paying()).Replace("Balance", "Credit", StringComparison.Ordinal);
+        var customer = new BinaryData(Replace(Write(Customer.Paying()), "Balance", "Credit"));
+        using var renamed = new SerializerSilo(silo =>
+            silo.ConfigureLatticeClass<Customer>(c => c.Renamed("Credit", to: "Balance"))
+                .ConfigureLatticeClass<Box<HashSet<string>>>(c => c.Renamed("Tags", to: "Value"))
+        );
+        using var replaced = new SerializerSilo(silo => silo.ConfigureLatticeClass<Customer>(c => c.Replaced("Credit", by: "Balance")));
 
-        Assert.Equal("False 100 paid", $"{Read<Customer>(customer)}");
-        Assert.Equal("False 0 paid", $"{Read<Customer>(customer.Replace("0,1,2", "0,7,2", StringComparison.Ordinal))}");
-        Assert.Contains("A", Read<Box<HashSet<string>>>(Write(tags).Replace("Value", "Tags", StringComparison.Ordinal)).Value!);
+        Exception undeclared = Assert.ThrowsAny<InvalidOperationException>(() => _serializer.Deserialize<Customer>(customer));
+
+        Assert.Contains("Customer>(c => c.Renamed(\"Credit\", to: \"Balance\"));", undeclared.Message, StringComparison.Ordinal);
+        Assert.Equal("False 100 paid", $"{renamed.CreateSerializer().Deserialize<Customer>(customer)}");
+        Assert.Equal("False 0 paid", $"{replaced.CreateSerializer().Deserialize<Customer>(customer)}");
+        Assert.Equal("False 0 paid", $"{Read<Customer>(Replace($"{customer}", "0,1,2", "0,7,2"))}");
+        Assert.Contains(
+            "A",
+            renamed.CreateSerializer().Deserialize<Box<HashSet<string>>>(new(Replace(Write(tags), "Value", "Tags"))).Value!
+        );
     }
 
     [Fact]
     public void A_parameter_of_a_record_is_found_although_a_getter_has_its_former_name_and_a_base_class_is_new()
     {
-        const string Former = """{"$id":"exact","First":"Ada","Last":"Lovelace","Age":36,"$ids":"p0,p1,0"}""";
+        var former = new BinaryData("""{"$id":"exact","First":"Ada","Last":"Lovelace","Age":36,"$ids":"p0,p1,0"}""");
+        using var silo = new SerializerSilo(silo =>
+            silo.ConfigureLatticeClass<FullName>(c =>
+                c.Renamed("First", to: "Given").Renamed("Last", to: "Family").Renamed("Age", to: "Years")
+            )
+        );
 
-        Assert.Equal(new FullName("Ada", "Lovelace") { Years = 36 }, Read<FullName>(Former));
+        Assert.Equal(new FullName("Ada", "Lovelace") { Years = 36 }, silo.CreateSerializer().Deserialize<FullName>(former));
     }
 
     [Fact]
-    public void Members_that_have_exchanged_their_ids_keep_their_values_and_are_logged()
+    public void Members_that_have_exchanged_their_ids_keep_their_values() =>
+        Assert.Equal("False 100 paid", $"{Read<Customer>(Replace(Write(Customer.Paying()), "0,1,2", "1,0,2"))}");
+
+    [Fact]
+    public void A_record_of_version_0_5_0_follows_renames_and_conversions()
     {
-        Assert.Equal("False 100 paid", $"{Read<Customer>(Write(Customer.Paying()).Replace("0,1,2", "1,0,2", StringComparison.Ordinal))}");
-        Assert.Contains(_silo.Log.Entries, entry => entry.Contains("stored with the id that Balance has", StringComparison.Ordinal));
+        var stored = new BinaryData($$"""{"$id":"1","$type":"{{CustomerType}}","Credit":"2"}""");
+        using var silo = new SerializerSilo(silo =>
+            silo.ConfigureLatticeClass<Customer>(c =>
+                c.Renamed("Credit", to: "Balance").Convert("Balance", (string euros) => 100 * long.Parse(euros, provider: null))
+            )
+        );
+
+        Assert.Equal(200, silo.CreateSerializer().Deserialize<Customer>(stored).Balance);
+    }
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("1.5")]
+    [InlineData("1e30")]
+    [InlineData("\"many\"")]
+    public void A_value_that_its_member_cannot_hold_fails_the_read(string stored)
+    {
+        string customer = Replace(Write(Customer.Paying()), "100", stored);
+
+        Exception failure = Assert.Throws<InvalidOperationException>(() => Read<Customer>(customer));
+
+        Assert.Contains("Customer.Balance is no System.Int64", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Common_values_have_the_text_of_Orleans()
+    {
+        var noon = new DateTime(2027, 1, 8, 12, 0, 0, DateTimeKind.Utc);
+        AssertText(noon, noon.AddMilliseconds(120), noon.AddTicks(1), noon.ToLocalTime(), DateTime.MaxValue, DateTime.MinValue);
+        AssertText(new DateTimeOffset(noon).ToOffset(TimeSpan.FromMinutes(-90)).AddMilliseconds(5), DateTimeOffset.MinValue);
+        AssertText(1.0, -0.0, 0.1, 1e300, double.Epsilon, double.NaN, double.NegativeInfinity);
+        AssertText(1f, 0.1f, float.MaxValue);
+        AssertText(TimeSpan.MinValue, TimeSpan.FromSeconds(90));
+        AssertText(ulong.MaxValue);
+        AssertText(DayOfWeek.Friday, (DayOfWeek)(-1));
+        AssertText("", "a\"b\\c\n\u0001", "grüß 😀");
+
+        void AssertText<T>(params T[] values) =>
+            Assert.All(values, value => Assert.Equal(($"{_silo.Configured.Serialize(value)}", value), (Write(value), Copy(value))));
     }
 
     [Fact]
@@ -310,7 +368,7 @@ public sealed class ExactJsonTests : IDisposable
             silo.Configure<OrleansJsonSerializerOptions>(o => o.JsonSerializerSettings.Converters.Add(new StringEnumConverter()))
         );
 
-        BinaryData stored = silo.CreateSerializer().SerializeChecked((DayOfWeek.Friday, Customer.Paying()), SerializerSilo.Grain);
+        BinaryData stored = silo.CreateSerializer().WriteChecked((DayOfWeek.Friday, Customer.Paying()), SerializerSilo.Grain).Bytes;
 
         Assert.Contains("\"Friday\"", stored.ToString(), StringComparison.Ordinal);
     }
@@ -401,7 +459,7 @@ public sealed class ExactJsonTests : IDisposable
         return json.Replace(present, former, StringComparison.Ordinal);
     }
 
-    private string Write<T>(T state) => _serializer.SerializeChecked(state, SerializerSilo.Grain).ToString();
+    private string Write<T>(T state) => _serializer.WriteChecked(state, SerializerSilo.Grain).Bytes.ToString();
 
     private T Read<T>(string json) => _serializer.Deserialize<T>(new BinaryData(json));
 

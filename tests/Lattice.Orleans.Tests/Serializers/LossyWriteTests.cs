@@ -61,13 +61,33 @@ public sealed class LossyWriteTests
     }
 
     [Fact]
-    public async Task A_member_without_an_id_only_causes_a_warning()
+    public async Task A_public_member_without_an_id_fails_the_write_too()
     {
         using var silo = new SerializerSilo(silo => silo.UseSystemTextJsonGrainStorageSerializer());
 
-        await WriteAsync(silo, new Session());
+        Exception rejected = await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(silo, new Session()));
 
-        Assert.Single(silo.Log.Entries, entry => entry.Contains("Session.Token", StringComparison.Ordinal));
+        Assert.Contains("Session.Token", rejected.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_private_field_without_an_id_fails_the_first_write_that_would_lose_its_value()
+    {
+        using var silo = new SerializerSilo();
+        var state = new GrainState<Basket>(new Basket { Prices = [1, 2] });
+        for (int i = 0; i < 200; i++)
+        {
+            state.State!.Note("marked as not stored");
+            await silo.Storage.WriteStateAsync("basket", SerializerSilo.Grain, state);
+        }
+
+        state.State!.Pay(350);
+        Exception rejected = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            silo.Storage.WriteStateAsync("basket", SerializerSilo.Grain, state)
+        );
+
+        Assert.Contains("does not give Basket._paid of the grain cart/42 back", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("give it an [Id]", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -99,6 +119,40 @@ public sealed class LossyWriteTests
 
     private static Task WriteAsync<T>(SerializerSilo silo, T state) =>
         silo.Storage.WriteStateAsync("customer", SerializerSilo.Grain, new GrainState<T>(state));
+
+    /// <summary>Only <c>_paid</c> is lost. The other fields are a cache, a lock, a handler, and one with a mark.</summary>
+    [GenerateSerializer, Alias("test.lossy-basket")]
+    internal sealed class Basket
+    {
+        private readonly Lock _gate = new();
+        private int? _total;
+        private long _paid;
+
+        [NonSerialized]
+        private string? _note;
+
+        public event Action? Paid;
+
+        [Id(0)]
+        public List<int> Prices { get; set; } = [];
+
+        public int Total => _total ??= Prices.Sum();
+
+        public long Cents => _paid;
+
+        public long Now => Environment.TickCount64 + (_note?.Length ?? 0);
+
+        public void Note(string note) => (_note, Paid) = (note, () => { });
+
+        public void Pay(long cents)
+        {
+            lock (_gate)
+            {
+                _paid += cents;
+                Paid?.Invoke();
+            }
+        }
+    }
 
     private sealed class Session
     {

@@ -27,7 +27,7 @@ public sealed class OrleansDataTests
         using SerializerSilo silo = Create(name);
         PendingTransactionState<Cart> written = Prepared(silo);
 
-        BinaryData stored = silo.CreateSerializer().SerializeChecked(written, SerializerSilo.Grain);
+        BinaryData stored = silo.CreateSerializer().WriteChecked(written, SerializerSilo.Grain).Bytes;
 
         PendingTransactionState<Cart> read = silo.CreateSerializer().Deserialize<PendingTransactionState<Cart>>(stored);
         Assert.Equal(written.TransactionManager, read.TransactionManager);
@@ -42,7 +42,7 @@ public sealed class OrleansDataTests
         var written = new TransactionHeader { Committed = 3, States = [3] };
         written.Metadata.CommitRecords[Guid.NewGuid()] = new CommitRecord { WriteParticipants = [Manager(silo)] };
 
-        BinaryData stored = silo.CreateSerializer().SerializeChecked(written, SerializerSilo.Grain);
+        BinaryData stored = silo.CreateSerializer().WriteChecked(written, SerializerSilo.Grain).Bytes;
 
         TransactionHeader read = silo.CreateSerializer().Deserialize<TransactionHeader>(stored);
         Assert.Equal([Manager(silo)], read.Metadata.CommitRecords.Single().Value.WriteParticipants);
@@ -56,7 +56,7 @@ public sealed class OrleansDataTests
         var written = new TransactionalStateRecord<Cart> { CommittedSequenceId = 2, PendingStates = [Prepared(silo)] };
         written.CommittedState.Item = "tea";
 
-        BinaryData stored = silo.CreateSerializer().SerializeChecked(written, SerializerSilo.Grain);
+        BinaryData stored = silo.CreateSerializer().WriteChecked(written, SerializerSilo.Grain).Bytes;
 
         TransactionalStateRecord<Cart> read = silo.CreateSerializer().Deserialize<TransactionalStateRecord<Cart>>(stored);
         Assert.Equal((Manager(silo), "tea"), (read.PendingStates.Single().TransactionManager, read.CommittedState.Item));
@@ -86,7 +86,7 @@ public sealed class OrleansDataTests
     {
         using SerializerSilo silo = Create(OnlyCarts);
 
-        BinaryData stored = silo.CreateSerializer().SerializeChecked(Prepared(silo), SerializerSilo.Grain);
+        BinaryData stored = silo.CreateSerializer().WriteChecked(Prepared(silo), SerializerSilo.Grain).Bytes;
 
         Assert.DoesNotContain("milk", stored.ToString(), StringComparison.Ordinal);
     }

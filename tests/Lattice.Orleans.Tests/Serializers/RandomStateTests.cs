@@ -94,7 +94,7 @@ public sealed class RandomStateTests : IDisposable
     {
         public void Check<T>(T state, string description)
         {
-            BinaryData stored = serializer.SerializeChecked(state, SerializerSilo.Grain);
+            BinaryData stored = serializer.WriteChecked(state, SerializerSilo.Grain).Bytes;
 
             JsonDocument.Parse(stored).Dispose();
             string read = RandomStates.Describe(serializer.Deserialize<T>(stored));
@@ -118,7 +118,7 @@ public sealed class RandomStateTests : IDisposable
             }
 
             string? lossy = TryDescribe(() => Chosen.Deserialize<T>(Chosen.Serialize(state)));
-            Exception? rejection = Record.Exception(() => _serializer.SerializeChecked(state, SerializerSilo.Grain));
+            Exception? rejection = Record.Exception(() => _serializer.WriteChecked(state, SerializerSilo.Grain).Bytes);
             if (rejection is null)
             {
                 Assert.True(description == lossy, $"{description}\nis accepted, but read as\n{lossy}");

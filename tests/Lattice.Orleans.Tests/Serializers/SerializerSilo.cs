@@ -16,8 +16,9 @@ internal sealed class SerializerSilo : IDisposable
 
     private readonly IHost _host;
 
-    public SerializerSilo(Action<ISiloBuilder>? configure = null)
+    public SerializerSilo(Action<ISiloBuilder>? configure = null, InMemoryLatticeClient? lattice = null)
     {
+        Lattice = lattice ?? new InMemoryLatticeClient();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Logging.AddProvider(Log);
         builder.Services.AddSingleton<ILatticeClient>(Lattice);
@@ -29,7 +30,7 @@ internal sealed class SerializerSilo : IDisposable
         _host = builder.Build();
     }
 
-    public InMemoryLatticeClient Lattice { get; } = new();
+    public InMemoryLatticeClient Lattice { get; }
 
     public RecordedLog Log { get; } = new();
 
@@ -43,7 +44,7 @@ internal sealed class SerializerSilo : IDisposable
     public IGrainStorageSerializer Binary => new OrleansGrainStorageSerializer(Services.GetRequiredService<Serializer>());
 
     public StateSerializer CreateSerializer(IGrainStorageSerializer? chosen = null) =>
-        new(Services, chosen ?? Configured, allowsLoss: false);
+        new(Services, Services.GetProviderOptions<LatticeGrainStorageOptions>("Default"), chosen ?? Configured, allowsLoss: false);
 
     public void Dispose() => _host.Dispose();
 }

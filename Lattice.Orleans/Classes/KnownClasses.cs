@@ -1,0 +1,33 @@
+using System.Collections.Concurrent;
+using Lattice.Orleans.Json;
+
+namespace Lattice.Orleans.Classes;
+
+/// <summary>A <see cref="ClassLayout"/> as this silo sees it on one day. It never changes.</summary>
+internal sealed class KnownClasses(ClassLayout layout, OwnClasses own, ExactJson json, DateOnly today) : IClassHistory
+{
+    private readonly ConcurrentDictionary<(ObjectShape, ObjectShape?), IMemberHistory> _members = new();
+
+    public DateOnly Today => today;
+
+    public IMemberHistory Of(ObjectShape shape, ObjectShape? former = null) =>
+        _members.TryGetValue((shape, former), out IMemberHistory? known) ? known : _members[(shape, former)] = Create(shape, former);
+
+    private MemberHistory Create(ObjectShape shape, ObjectShape? former)
+    {
+        if (own.Of(shape.Type) is not { } present)
+        {
+            return new MemberHistory(new ClassRecord([], [], [], []).With(shape.Changes), own: -1, shape.Changes, today);
+        }
+
+        var merge = new ClassMerge(layout, own, json, today);
+        if (merge.TryAdd(present) is [_, ..] conflicts)
+        {
+            throw new UndeclaredChangeException(string.Join(' ', conflicts));
+        }
+
+        ClassRecord record = merge.Find(present)!;
+        int version = Array.FindIndex(record.Versions, present.Version.IsSameAs);
+        return new MemberHistory(former is null ? record : record.With(former.Changes), version, shape.Changes, today);
+    }
+}

@@ -1,0 +1,167 @@
+using System.Text.Json;
+
+namespace Lattice.Orleans.Json;
+
+/// <summary>
+/// Decides which objects of a written state get the kept members of those that were read. An object is recognized if it is the same one,
+/// if it is the state itself, or if it is an unchanged copy. A changed copy cannot be told from a new object.
+/// </summary>
+/// <param name="history">Says which members a later version needs.</param>
+/// <param name="areEqual">Compares two objects by all that their class shows.</param>
+internal sealed class KeptPlacement(IClassHistory history, Func<object, object, bool> areEqual)
+{
+    private List<StateObject> _gone = [];
+    private List<StateObject> _new = [];
+
+    /// <summary>By path, the objects that keep other members than those with which they were read.</summary>
+    public Dictionary<string, KeptMembers?> Placements { get; } = [];
+
+    /// <exception cref="InvalidOperationException">The value of a newer member would be lost, or could only be placed by a guess.</exception>
+    public void Place(StateObjects before, StateObjects now)
+    {
+        MatchSameObjects(before, now);
+        MatchRoot(now.Path);
+        if (_gone.Exists(gone => gone.Kept is not null))
+        {
+            MatchCopies();
+            RequireNoChangedCopy();
+        }
+    }
+
+    /// <summary>Equal objects have the same hash. It looks only at their numbers and texts.</summary>
+    private static (ObjectShape, int) HashOf(StateObject next)
+    {
+        var hash = default(HashCode);
+        foreach (JsonMember member in next.Shape.Members.Where(member => member.Field is not null))
+        {
+            object? value = member.GetValue(next.Owner);
+            hash.Add(value is IConvertible or Guid ? value : null);
+        }
+
+        return (next.Shape, hash.ToHashCode());
+    }
+
+    private void MatchSameObjects(StateObjects before, StateObjects now)
+    {
+        Dictionary<object, StateObject> known = new(ReferenceEqualityComparer.Instance);
+        foreach (StateObject former in before.Objects)
+        {
+            known[former.Owner] = former;
+        }
+
+        _new = [];
+        foreach (StateObject present in now.Objects)
+        {
+            if (known.Remove(present.Owner, out StateObject? same))
+            {
+                Give(same, present);
+            }
+            else if (present.Kept is null)
+            {
+                _new.Add(present);
+            }
+        }
+
+        _gone = [.. before.Objects.Where(former => known.ContainsKey(former.Owner))];
+    }
+
+    private void MatchRoot(string path)
+    {
+        StateObject? former = _gone.Find(gone => gone.Path == path);
+        StateObject? root = _new.Find(next => next.Path == path);
+        if (former is not null && former.Shape == root?.Shape)
+        {
+            Give(former, root);
+            _gone.RemoveAll(gone => gone.Path == path);
+            _new.RemoveAll(next => next.Path == path);
+        }
+    }
+
+    private void MatchCopies()
+    {
+        ILookup<(ObjectShape, int), StateObject> candidates = _new.ToLookup(HashOf);
+        HashSet<StateObject> matched = new(ReferenceEqualityComparer.Instance);
+        foreach (IGrouping<(ObjectShape, int), StateObject> similar in _gone.GroupBy(HashOf))
+        {
+            List<StateObject> gone = [.. similar];
+            List<StateObject> copies = [.. candidates[similar.Key]];
+            while (gone.Count > 0 && copies.Count > 0)
+            {
+                object first = gone[0].Owner;
+                foreach ((StateObject former, StateObject copy) in Pair(Extract(gone, first), Extract(copies, first)))
+                {
+                    Give(former, copy);
+                    matched.UnionWith([former, copy]);
+                }
+            }
+        }
+
+        _gone.RemoveAll(matched.Contains);
+        _new.RemoveAll(matched.Contains);
+    }
+
+    private List<StateObject> Extract(List<StateObject> objects, object like)
+    {
+        List<StateObject> equal = objects.FindAll(next => ReferenceEquals(next.Owner, like) || areEqual(like, next.Owner));
+        HashSet<StateObject> extracted = new(equal, ReferenceEqualityComparer.Instance);
+        objects.RemoveAll(extracted.Contains);
+        return equal;
+    }
+
+    /// <summary>Pairs objects that all look the same to this version, as far as that needs no guess.</summary>
+    private static List<(StateObject Former, StateObject Copy)> Pair(List<StateObject> gone, List<StateObject> copies)
+    {
+        var byPath = gone.DistinctBy(former => former.Path).ToDictionary(former => former.Path);
+        bool hasNoneMoved = gone.Count == copies.Count && copies.TrueForAll(copy => byPath.ContainsKey(copy.Path));
+        bool areAlike = gone.TrueForAll(former => KeptMembers.HaveSameValues(former.Kept, gone[0].Kept));
+        List<(StateObject, StateObject)> pairs = [];
+        List<StateObject> moved = [];
+        foreach (StateObject copy in copies)
+        {
+            if ((areAlike || hasNoneMoved || !copy.IsInList) && byPath.Remove(copy.Path, out StateObject? former))
+            {
+                pairs.Add((former, copy));
+            }
+            else
+            {
+                moved.Add(copy);
+            }
+        }
+
+        return areAlike ? [.. pairs, .. byPath.Values.Zip(moved)] : pairs;
+    }
+
+    /// <summary>An object that is gone was deleted, unless a new one of its class may have taken its place.</summary>
+    private void RequireNoChangedCopy()
+    {
+        HashSet<ObjectShape> withNewObjects = [.. _new.Select(next => next.Shape)];
+        foreach (StateObject gone in _gone.Where(gone => gone.Kept is not null && withNewObjects.Contains(gone.Shape)))
+        {
+            IMemberHistory members = history.Of(gone.Shape);
+            foreach (JsonProperty kept in gone.Kept!.Members)
+            {
+                string name = JsonText.NameOf(kept);
+                if (members.FateOf(name) == MemberFate.Newer && !members.IsInitial(name, kept.Value))
+                {
+                    throw Ambiguous(gone.Shape.Type, JsonMember.Declared(name));
+                }
+            }
+        }
+    }
+
+    private static InvalidOperationException Ambiguous(Type type, string member) =>
+        new(
+            $"A later version of the application has stored a value for {type}.{member}, which this version lacks. This write removes "
+                + $"that {type.Name} and adds another, so it is unknown whether the value belongs to the new one. Nothing was written. Run "
+                + "the later version, or change the object in place. To give these values up, add this line: "
+                + DeclaredChanges.Line(type, $".Removed(\"{member}\")")
+        );
+
+    private void Give(StateObject former, StateObject present)
+    {
+        if (!ReferenceEquals(former.Kept, present.Kept))
+        {
+            Placements[present.Path] = former.Kept;
+        }
+    }
+}

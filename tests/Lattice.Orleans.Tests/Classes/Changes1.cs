@@ -1,0 +1,30 @@
+namespace Lattice.Orleans.Tests.Classes.Version1;
+
+// Classes that no grain declares, and whose second versions need a decision.
+
+[GenerateSerializer]
+public sealed record Contact(string Name = "", string? Fax = null, bool IsTrial = false);
+
+[GenerateSerializer]
+public sealed record Price(int Amount = 0, int? Tax = null, List<string>? Tags = null);
+
+[GenerateSerializer]
+public sealed record Author(string Name = "");
+
+[GenerateSerializer]
+public sealed record Shipment(Stage Stage = Stage.Open);
+
+[GenerateSerializer]
+public sealed class Note
+{
+    [Id(0)]
+    public int Number { get; set; }
+
+    public string? Text { get; set; }
+}
+
+public enum Stage
+{
+    Open,
+    Paid,
+}

@@ -1,0 +1,35 @@
+namespace Lattice.Orleans.Tests.Classes.Version2;
+
+// The second versions of the classes that no grain declares.
+
+[GenerateSerializer]
+public sealed record Contact(string Name = "", string? Iban = null, bool IsAdmin = false);
+
+[GenerateSerializer]
+public sealed record Price(string? Amount = null, int Tax = 0, HashSet<string>? Tags = null);
+
+[GenerateSerializer]
+public sealed record Author(string Given = "", string Family = "");
+
+/// <summary>The former members of <see cref="Author"/>.</summary>
+[GenerateSerializer]
+public sealed record FormerAuthor(string Name = "");
+
+[GenerateSerializer]
+public sealed record Shipment(Stage Stage = Stage.Open);
+
+[GenerateSerializer]
+public sealed class Note
+{
+    [Id(0)]
+    public int Number { get; set; }
+
+    public string? Body { get; set; }
+}
+
+public enum Stage
+{
+    Open,
+    Reserved,
+    Paid,
+}

@@ -1,0 +1,169 @@
+using Lattice.Orleans.Classes;
+using Lattice.Orleans.Tests.Layouts;
+using V1 = Lattice.Orleans.Tests.Classes.Version1;
+using V2 = Lattice.Orleans.Tests.Classes.Version2;
+using V3 = Lattice.Orleans.Tests.Classes.Version3;
+
+namespace Lattice.Orleans.Tests.Classes;
+
+/// <summary>A new version starts only if each stored value has a place in it.</summary>
+public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
+{
+    private const string Configure = "silo.ConfigureLatticeClass<Lattice.Orleans.Tests.Classes.";
+
+    private readonly VersionedStorage _cluster = new();
+    private VersionedStorage.Silo _first = null!;
+
+    public async Task InitializeAsync() => _first = await _cluster.StartAsync(1);
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public async Task A_silo_does_not_start_until_a_number_with_another_name_is_declared()
+    {
+        await LoneSilo.RunAsync(_cluster.Lattice, "club", silo => silo.WithVersion(1));
+        ulong revision = (await _cluster.Lattice.GetAsync(ClassLayout.KeyOf("club")))!.Revision;
+
+        Exception refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() =>
+            LoneSilo.RunAsync(_cluster.Lattice, "club", silo => silo.WithClasses(3))
+        );
+
+        AssertHas(refused, Configure + """Version3.Profile>(c => c.Renamed("Name", to: "FullName").Renamed("Fax", to: "Iban"));""");
+        AssertHas(refused, """(c => c.Replaced("Name", by: "FullName").Replaced("Fax", by: "Iban"));""");
+        Assert.Equal(revision, (await _cluster.Lattice.GetAsync(ClassLayout.KeyOf("club")))!.Revision);
+        await LoneSilo.RunAsync(_cluster.Lattice, "club", silo => silo.WithVersion(3));
+    }
+
+    [Fact]
+    public async Task The_layout_remembers_the_declarations_for_later_and_earlier_versions()
+    {
+        await _first.ChangeAsync<V1.Profile>(profile => (profile.Name, profile.Fax) = ("Ada", "555-0100"));
+        await _cluster.StartAsync(3);
+
+        V3.Profile read = await (await _cluster.StartAsync(silo => silo.WithClasses(3))).ReadAsync<V3.Profile>();
+
+        Assert.Equal(("Ada", null), (read.FullName, read.Iban));
+        Assert.Equal("Ada", (await (await _cluster.StartAsync(1)).ReadAsync<V1.Profile>()).Name);
+    }
+
+    [Fact]
+    public async Task States_that_were_stored_without_a_layout_of_classes_show_the_change_at_the_start()
+    {
+        await _first.ChangeAsync<V1.Profile>(profile => profile.Name = "Ada");
+        await _cluster.Lattice.DeleteAsync(ClassLayout.KeyOf("default"));
+
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(3)), """.Renamed("Name", to: "FullName")""");
+    }
+
+    [Fact]
+    public async Task The_parameters_of_a_record_get_no_values_of_those_that_they_replace()
+    {
+        await StoreAsync(new V1.Contact("Ada", "555-0100", IsTrial: true));
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(2)), """.Replaced("Fax", by: "Iban").Replaced("IsTrial", by: "IsAdmin")""");
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Contact>(c =>
+            c.Replaced("Fax", by: "Iban").Replaced("IsTrial", by: "IsAdmin")
+        );
+
+        Assert.Equal(new V2.Contact("Ada"), await second.ReadAsync<V2.Contact>("value"));
+        await second.ReplaceAsync<V2.Contact>("value", contact => contact with { Iban = "GB33" });
+        Assert.Equal(new V1.Contact("Ada", "555-0100", IsTrial: true), await _first.ReadAsync<V1.Contact>("value"));
+    }
+
+    [Fact]
+    public async Task A_member_without_an_id_is_not_renamed_unnoticed()
+    {
+        await StoreAsync(new V1.Note { Text = "hello" });
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(2)), """.Renamed("Text", to: "Body")""");
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Note>(c => c.Renamed("Text", to: "Body"));
+
+        Assert.Equal("hello", (await second.ReadAsync<V2.Note>("value")).Body);
+    }
+
+    [Fact]
+    public async Task A_member_of_an_enum_keeps_its_number()
+    {
+        await StoreAsync(new V1.Shipment(V1.Stage.Paid));
+
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(2)), "Paid had the number 1, and has 2 now");
+    }
+
+    [Fact]
+    public async Task A_type_that_cannot_take_the_stored_values_needs_a_conversion_which_runs_once()
+    {
+        await StoreAsync(new V1.Price(350, Tax: null, ["a", "a"]));
+        Exception refused = await RefusalAsync(silo => silo.WithClasses(2));
+        AssertHas(refused, Configure + """Version2.Price>(c => c.Convert("Tax", (System.Int32? value) => ...));""");
+        AssertHas(refused, """.Convert("Tags", (List<System.String> value) => ...)""");
+        Assert.DoesNotContain("Amount", refused.Message, StringComparison.Ordinal);
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Price>(c =>
+            c.Convert("Tax", (int? tax) => (tax ?? 19) + 1).Convert("Tags", (List<string>? tags) => tags?.ToHashSet())
+        );
+        await second.ReplaceAsync<V2.Price>("value", price => price);
+
+        V2.Price read = await second.ReadAsync<V2.Price>("value");
+        Assert.Equal(("350", 20, "a"), (read.Amount, read.Tax, Assert.Single(read.Tags!)));
+        AssertHas(await Assert.ThrowsAsync<InvalidOperationException>(() => _first.ReadAsync<V1.Price>("value")), "lacks that conversion");
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(2)), "Keep all its calls of Convert");
+    }
+
+    [Fact]
+    public async Task A_conversion_reads_the_whole_object_as_its_former_class()
+    {
+        await StoreAsync<List<V1.Author>>([new("Ada Lovelace")]);
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Author>(c =>
+            c.ConvertFrom((V2.FormerAuthor former) => new(former.Name.Split(' ')[0], former.Name.Split(' ')[1]))
+        );
+        await second.ReplaceAsync<List<V2.Author>>("value", authors => [.. authors, new("Alan", "Turing")]);
+
+        Assert.Equal([new("Ada", "Lovelace"), new("Alan", "Turing")], await second.ReadAsync<List<V2.Author>>("value"));
+    }
+
+    [Theory]
+    [InlineData("Name", "Nmae", "has no stored member Nmae")]
+    [InlineData("Name", "Fax", "Stored values could belong to either")]
+    public async Task A_wrong_declaration_is_refused(string former, string later, string expected) =>
+        AssertHas(
+            await RefusalAsync(silo => silo.WithClasses(1).ConfigureLatticeClass<V1.Profile>(c => c.Renamed(former, later))),
+            expected
+        );
+
+    [Fact]
+    public async Task The_check_lists_what_a_build_cannot_read_exactly_and_changes_nothing()
+    {
+        const string Profiles = "default/state/profile/versioned-ProfileGrain/";
+        await (await _cluster.StartAsync(2)).ChangeAsync<V2.Profile>(profile => profile.IsBlocked = true);
+        Assert.True((await _cluster.Build(silo => silo.WithVersion(3)).Services.CheckLatticeStatesAsync()).IsExact);
+        await _cluster.Lattice.PutAsync(Profiles + "bob", """{"$id":"exact","Points":"many"}""");
+        await _cluster.Lattice.PutAsync(Profiles + "cy", """{"$id":"exact","Points":1}""");
+        await _cluster.Lattice.PutAsync("default/state/profile/removed/1", "{}");
+        string[] before = await ListAsync();
+
+        StateReport fourth = await _cluster.Build(silo => silo.WithVersion(4)).Services.CheckLatticeStatesAsync();
+        StateReport undeclared = await _cluster.Build(silo => silo.WithClasses(3)).Services.CheckLatticeStatesAsync();
+
+        Assert.StartsWith("Exact: 1. Incomplete: 1. Unreadable: 1. Unchecked: 1. Conflicts: 0.", $"{fourth}", StringComparison.Ordinal);
+        Assert.Matches("ada has values for .*Profile.IsBlocked.*\n.*bob cannot be read.*Points", $"{fourth}");
+        Assert.Equal((1, false), (undeclared.Conflicts, undeclared.IsExact));
+        Assert.Equal(before, await ListAsync());
+
+        async Task<string[]> ListAsync() =>
+            await _cluster.Lattice.ScanAsync().Select(found => $"{found.KeyText} {found.Record.Revision}").ToArrayAsync();
+    }
+
+    private static void AssertHas(Exception failure, string expected) =>
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+
+    private Task StoreAsync<T>(T value) => _first.ReplaceAsync<T>("value", _ => value);
+
+    private async Task<Exception> RefusalAsync(Action<ISiloBuilder> configure) =>
+        await Assert.ThrowsAsync<OrleansConfigurationException>(() => _cluster.StartAsync(configure));
+
+    private Task<VersionedStorage.Silo> StartSecondAsync<T>(Action<StoredClass<T>> declare) =>
+        _cluster.StartAsync(silo => silo.WithClasses(2).ConfigureLatticeClass(declare));
+}

@@ -1,0 +1,65 @@
+using Orleans.Concurrency;
+using Orleans.Transactions.Abstractions;
+
+namespace Lattice.Orleans.Tests.Classes.Version4;
+
+// Removes IsBlocked, and renames Count to Quantity.
+
+[GenerateSerializer]
+public sealed class Profile
+{
+    [Id(0)]
+    public string? FullName { get; set; }
+
+    [Id(1)]
+    public string? Iban { get; set; }
+
+    [Id(2)]
+    public long Points { get; set; }
+
+    [Id(3)]
+    public Address Home { get; set; }
+
+    [Id(4)]
+    public List<Line> Lines { get; set; } = [];
+
+    [Id(5)]
+    public Dictionary<string, Line> Saved { get; set; } = [];
+
+    [Id(7)]
+    public Line? Favorite { get; set; }
+
+    [Id(8)]
+    public object? Extra { get; set; }
+}
+
+[GenerateSerializer]
+public sealed class Line
+{
+    [Id(0)]
+    public string? Article { get; set; }
+
+    [Id(1)]
+    public int Quantity { get; set; }
+
+    [Id(2)]
+    public int Discount { get; set; }
+
+    [Id(3)]
+    public bool IsTaxed { get; set; } = true;
+}
+
+[GenerateSerializer]
+public readonly record struct Address(string? City, string? Zip = null);
+
+[GrainType("profile-4")]
+internal sealed class ProfileGrain([PersistentState("profile", VersionedSilos.Storage)] IPersistentState<Profile> profile)
+    : StoredProfile<Profile>(profile);
+
+[Reentrant]
+[GrainType("wallet-4")]
+internal sealed class WalletGrain([TransactionalState("wallet", VersionedSilos.Storage)] ITransactionalState<Profile> profile)
+    : TransactionalProfile<Profile>(profile);
+
+[GrainType("journal-4")]
+internal sealed class JournalGrain : JournaledProfile<Profile>;
