@@ -90,7 +90,11 @@ internal sealed record ClassVersion(int Generation, RecordedMember[] Members, Da
 /// <param name="Type">Null for a member of an enum, and for a computed one.</param>
 /// <param name="IsComputed">Whether its value is only stored for readers of the JSON.</param>
 /// <param name="Initial">The hash of the value that it has if none is stored; null if that is no simple value.</param>
-internal sealed record RecordedMember(string Name, string? Id, StoredType? Type, bool IsComputed = false, string? Initial = null);
+internal sealed record RecordedMember(string Name, string? Id, StoredType? Type, bool IsComputed = false, string? Initial = null)
+{
+    /// <summary>The names of the elements of its tuples; null if it has none. Only their positions are stored.</summary>
+    public string? Elements { get; init; }
+}
 
 internal enum TypeKind
 {

@@ -115,7 +115,11 @@ internal sealed class ClassMerge
         bool resembles =
             members is []
             || present.Changes.OfWhole(generation: 0) is not null
-            || Array.Exists(members, member => Array.Exists(present.Version.Members, own => record.AreOneMember(own.Name, member.Name)));
+            || Array.Exists(members, member =>
+                Array.Exists(present.Version.Members, own =>
+                    record.AreOneMember(own.Name, member.Name) || (own.Id is not null && (own.Id, own.Type) == (member.Id, member.Type))
+                )
+            );
         return resembles && _byName.TryAdd(present.Name, index);
     }
 }

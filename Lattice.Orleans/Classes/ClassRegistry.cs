@@ -67,7 +67,7 @@ internal sealed class ClassRegistry : IDisposable
 
     /// <summary>Call it before objects of some classes are stored.</summary>
     /// <exception cref="InvalidOperationException">One does not fit its former versions.</exception>
-    public ValueTask RequireRegisteredAsync(IReadOnlyCollection<ObjectShape> classes, CancellationToken cancellation) =>
+    public ValueTask RequireRegisteredAsync(IReadOnlyCollection<TypeShape> classes, CancellationToken cancellation) =>
         _isLoaded && classes.All(IsRegistered) ? ValueTask.CompletedTask : new(RegisterAsync(classes, cancellation));
 
     /// <summary>Whether another read of the layout could tell more about some <see cref="ReadFindings.Strangers"/>.</summary>
@@ -96,16 +96,15 @@ internal sealed class ClassRegistry : IDisposable
 
     public void Dispose() => _turn.Dispose();
 
-    private bool IsRegistered(ObjectShape shape) => _registered.ContainsKey(shape.Type) || _own.Of(shape.Type) is null;
+    private bool IsRegistered(TypeShape shape) => _registered.ContainsKey(shape.Type) || _own.Of(shape.Type) is null;
 
-    private async Task RegisterAsync(IReadOnlyCollection<ObjectShape> classes, CancellationToken cancellation)
+    private async Task RegisterAsync(IReadOnlyCollection<TypeShape> classes, CancellationToken cancellation)
     {
         Type[] types = [.. classes.Select(shape => shape.Type)];
         await InTurnAsync(() => !_isLoaded || !classes.All(IsRegistered), types, cancellation).ConfigureAwait(false);
-        foreach (ObjectShape conflicting in classes.Where(shape => !IsRegistered(shape)))
+        foreach (TypeShape conflicting in classes.Where(shape => !IsRegistered(shape)))
         {
-            // This throws, with the line to add.
-            History.Of(conflicting);
+            _known.RequireFitting(_own.Of(conflicting.Type)!);
         }
     }
 

@@ -13,6 +13,16 @@ internal sealed class KnownClasses(ClassLayout layout, OwnClasses own, ExactJson
     public IMemberHistory Of(ObjectShape shape, ObjectShape? former = null) =>
         _members.TryGetValue((shape, former), out IMemberHistory? known) ? known : _members[(shape, former)] = Create(shape, former);
 
+    /// <summary>Returns the history of a class, with this silo's version.</summary>
+    /// <exception cref="UndeclaredChangeException">That does not fit the former ones.</exception>
+    public ClassRecord RequireFitting(OwnClass present)
+    {
+        var merge = new ClassMerge(layout, own, json, today);
+        return merge.TryAdd(present) is [_, ..] conflicts
+            ? throw new UndeclaredChangeException(string.Join(' ', conflicts))
+            : merge.Find(present)!;
+    }
+
     private MemberHistory Create(ObjectShape shape, ObjectShape? former)
     {
         if (own.Of(shape.Type) is not { } present)
@@ -20,13 +30,7 @@ internal sealed class KnownClasses(ClassLayout layout, OwnClasses own, ExactJson
             return new MemberHistory(new ClassRecord([], [], [], []).With(shape.Changes), own: -1, shape.Changes, today);
         }
 
-        var merge = new ClassMerge(layout, own, json, today);
-        if (merge.TryAdd(present) is [_, ..] conflicts)
-        {
-            throw new UndeclaredChangeException(string.Join(' ', conflicts));
-        }
-
-        ClassRecord record = merge.Find(present)!;
+        ClassRecord record = RequireFitting(present);
         int version = Array.FindIndex(record.Versions, present.Version.IsSameAs);
         return new MemberHistory(former is null ? record : record.With(former.Changes), version, shape.Changes, today);
     }

@@ -74,6 +74,13 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
 
     private static IEnumerable<RecordedMember> StoredOf(ClassVersion version) => version.Members.Where(member => !member.IsComputed);
 
+    private static bool HaveElementsMoved(RecordedMember former, RecordedMember member)
+    {
+        string[] before = former.Elements?.Split(", ") ?? [];
+        string[] now = member.Elements?.Split(", ") ?? [];
+        return now.Index().Any(next => next.Item != "" && before.Contains(next.Item) && before.ElementAtOrDefault(next.Index) != next.Item);
+    }
+
     private string NameInUse(NameChange change) =>
         $"In the class {own}, the member {change.Former} was renamed to {change.Later}, and another member has one of these names now. "
         + "Stored values could belong to either. Give that one a name that the class has never had, or a stored name with [JsonProperty].";
@@ -154,7 +161,17 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
         Position position = steps is [var first, ..] ? new Position(first.Former) : reader.Positions[member.Name];
         if (types.Takes(former.Type!, position))
         {
-            return null;
+            return steps is [] && HaveElementsMoved(former, member)
+                ? $"The tuple {member.Name} of {own} was stored as ({former.Elements}), and is ({member.Elements}) now. Its elements are "
+                    + "stored by position, so restore their order, or add a conversion: "
+                    + DeclaredChanges.Line(Type, $".Convert(\"{member.Name}\", ({TypeNames.InCode(position.Declared)} value) => ...)")
+                : null;
+        }
+
+        if (TypeRules.IsGrain(position) && former.Type!.Kind == TypeKind.Value)
+        {
+            return $"The member {member.Name} of {own} has stored references to grains with the interface {former.Type.Name}. If "
+                + $"{position.Type} is that interface, give it [Alias(\"{former.Type.Name}\")]. Otherwise add another member.";
         }
 
         string now = TypeNames.InCode(position.Declared);

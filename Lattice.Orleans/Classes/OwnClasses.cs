@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Numerics;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Lattice.Orleans.Json;
 
 namespace Lattice.Orleans.Classes;
@@ -126,7 +127,12 @@ internal sealed class OwnClasses(TypeShapes shapes)
             member.Id,
             member.IsComputed ? null : TypeAt(member.Position),
             member.IsComputed
-        ));
+        )
+        {
+            Elements = member.Field?.GetCustomAttribute<TupleElementNamesAttribute>() is { } tuple
+                ? string.Join(", ", tuple.TransformNames)
+                : null,
+        });
         return new OwnClass(
             NameOf(shape.Type),
             shape,

@@ -38,6 +38,9 @@ internal sealed class TypeRules(OwnClasses own, Func<string, OwnClass, bool> con
         $"{typeof(Uri)}",
     ];
 
+    /// <summary>A stored reference to a grain names its interface.</summary>
+    public static bool IsGrain(Position position) => position.Type.IsAssignableTo(typeof(IAddressable));
+
     public bool Takes(StoredType former, Position position)
     {
         StoredType now = own.TypeAt(position);
@@ -51,11 +54,17 @@ internal sealed class TypeRules(OwnClasses own, Func<string, OwnClass, bool> con
             return false;
         }
 
+        if (IsGrain(position))
+        {
+            return former.Name is { } name && own.Shapes.Names.Resolve(name)?.IsAssignableTo(position.Type) == true;
+        }
+
         return (former.Kind, now.Kind) switch
         {
             (TypeKind.Value, TypeKind.Value) => former.Name == now.Name || TakesValue(former.Name!, position.Type),
             (TypeKind.Value, TypeKind.Enum) => TakesValue(former.Name!, Enum.GetUnderlyingType(position.Type)),
-            (TypeKind.Enum, TypeKind.Value) => former.Name == now.Name || TakesValue($"{typeof(int)}", position.Type),
+            (TypeKind.Enum, TypeKind.Value) => former.Name == now.Name
+                || (position.Type != typeof(string) && TakesValue($"{typeof(int)}", position.Type)),
             (TypeKind.Enum, TypeKind.Enum) or (TypeKind.Class, TypeKind.Class) => former.Name == now.Name
                 || TakesClass(former.Name!, position.Type),
             (TypeKind.List or TypeKind.Set, TypeKind.List) or (TypeKind.Set, TypeKind.Set) => TakesItems(former, position),
@@ -83,7 +92,8 @@ internal sealed class TypeRules(OwnClasses own, Func<string, OwnClass, bool> con
 
     /// <summary>A converter of the application may read former values too. If it cannot, the read fails.</summary>
     private bool IsReadByApplication(Position position) =>
-        position.Converter is not null || own.Shapes.At(position) is ValueShape { HasConverter: true, IsOfApplication: true };
+        position.Converter is not null
+        || (own.Shapes.At(position) is ValueShape { HasConverter: true, IsOfApplication: true } && !IsGrain(position));
 
     private bool TakesItems(StoredType former, Position position)
     {

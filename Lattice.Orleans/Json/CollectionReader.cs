@@ -47,7 +47,7 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
         bool isReused = shape.IsFillable && Equals(comparer, initialComparer) && reader.Objects.TryReuse(initial, shape.Type);
         if (!isReused && !shape.Factory.CanCreateEmpty)
         {
-            return shape.Factory.Create(ReadContent(json, metadata), comparer);
+            return Create(ReadContent(json, metadata), comparer, metadata);
         }
 
         object collection = isReused ? initial.Value! : shape.Factory.CreateEmpty(comparer);
@@ -67,18 +67,41 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
         return collection;
     }
 
-    /// <summary>Another version may have stored a list where this one has a set.</summary>
-    private void Fill(object collection, List<object?> items, Metadata metadata)
-    {
-        int count = shape.Factory.Fill(collection, items);
-        if (count < items.Count && metadata.Type is { } stored && reader.Shapes.Names.Resolve(stored) is { } type && type != shape.Type)
+    private object Fill(object collection, List<object?> items, Metadata metadata) =>
+        RequireAll(items, metadata, () => (collection, shape.Factory.Fill(collection, items)));
+
+    private object Create(List<object?> items, object? comparer, Metadata metadata) => RequireAll(items, metadata, () =>
         {
-            throw new InvalidOperationException(
-                $"A {TypeNames.InCode(type)} with repeated items is stored where the state now has a {TypeNames.InCode(shape.Type)}. Run "
-                    + "the version that has written it, or add a conversion of that member with ConfigureLatticeClass."
-            );
+            object created = shape.Factory.Create(items, comparer);
+            return (created, created is ICollection counted ? counted.Count : items.Count);
+        });
+
+    /// <summary>
+    /// Items of another version may be equal for this one: they were in a list, or differ only in a member that it lacks. A set would drop
+    /// them.
+    /// </summary>
+    private object RequireAll(List<object?> items, Metadata metadata, Func<(object Collection, int Count)> fill)
+    {
+        try
+        {
+            (object collection, int count) = fill();
+            return count < items.Count && IsOfOtherVersion(metadata) ? throw Repeated(cause: null) : collection;
+        }
+        catch (Exception e) when (e.GetBaseException() is ArgumentException && shape.Keys is not null && IsOfOtherVersion(metadata))
+        {
+            throw Repeated(e);
         }
     }
+
+    private bool IsOfOtherVersion(Metadata metadata) =>
+        reader.HasMetValuesToKeep || (metadata.Type is { } stored && reader.Shapes.Names.Resolve(stored) is { } type && type != shape.Type);
+
+    private InvalidOperationException Repeated(Exception? cause) =>
+        new(
+            $"Another version of the application has stored items that are equal in this version's {TypeNames.InCode(shape.Type)}, so "
+                + "some would be lost. Run that version, or add a conversion of the member with ConfigureLatticeClass.",
+            cause
+        );
 
     /// <summary>A set or dictionary may hash or sort by members that an object within a cycle does not have yet.</summary>
     private bool ComparesObjects(object collection) =>

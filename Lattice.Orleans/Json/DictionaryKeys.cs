@@ -42,6 +42,15 @@ internal sealed class DictionaryKeys(Type type)
             return DateTime.Parse(name, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind);
         }
 
+        if (type.IsEnum)
+        {
+            return Enum.TryParse(type, name, ignoreCase: true, out object? member)
+                ? member
+                : throw new InvalidOperationException(
+                    $"A stored dictionary has the key {name}, which the enum {type} lacks. Run the version that has this member."
+                );
+        }
+
         bool usesConverter = type != typeof(char) && _converter.CanConvertFrom(typeof(string));
         return (usesConverter ? _converter.ConvertFromInvariantString(name) : new JValue(name).ToObject(type))!;
     }

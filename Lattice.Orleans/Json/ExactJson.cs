@@ -10,7 +10,7 @@ internal sealed record WrittenState(BinaryData Bytes)
     public bool IsDoubtful { get; init; }
 
     /// <summary>The classes of the application that it contains.</summary>
-    public IReadOnlyCollection<ObjectShape> Classes { get; init; } = [];
+    public IReadOnlyCollection<TypeShape> Classes { get; init; } = [];
 
     /// <summary>What its next write has to know; null if it keeps no members of other versions.</summary>
     public StateObjects? Kept { get; init; }

@@ -22,6 +22,8 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
     /// <summary>False if Orleans' JSON serializer has written the state.</summary>
     public bool HasAllValues { get; init; } = true;
 
+    public bool HasMetValuesToKeep => findings.HasValuesToKeep;
+
     public object? Read(Type declared)
     {
         object? state = Read(Objects.Root, new Position(declared), initial: default, Objects.RootPath);
@@ -121,7 +123,12 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
             return JsonText.Of(json);
         }
 
-        return (declared is ValueShape scalar ? Scalars.TryRead(json, scalar) : null) ?? ReadByOrleans(json, position);
+        if (declared is not ValueShape scalar)
+        {
+            return ReadByOrleans(json, position);
+        }
+
+        return Scalars.TryRead(json, scalar) ?? Scalars.RequireUnchanged(ReadByOrleans(json, position), json, scalar);
     }
 
     private object? ReadContainer(JsonElement json, Position position, Initial initial, string? path)
@@ -216,9 +223,21 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
     }
 
     /// <summary>A class without any of the stored members is another one, and would be read as empty.</summary>
-    private static bool Resembles(JsonElement json, ObjectShape shape)
+    private bool Resembles(JsonElement json, ObjectShape shape)
     {
         string[] stored = [.. json.EnumerateObject().Select(JsonText.NameOf).Where(name => !Metadata.IsName(name))];
-        return !shape.Type.IsAbstract && (stored is [] || Array.Exists(stored, shape.MayHave));
+        if (shape.Type.IsAbstract)
+        {
+            return false;
+        }
+
+        if (stored is [] || Array.Exists(stored, name => history.Of(shape).NamesOf(name).Any(known => shape.IndexOfSimilar(known) >= 0)))
+        {
+            return true;
+        }
+
+        // A later version may have renamed both the class and its members.
+        findings.NoteStranger(shape, stored[0]);
+        return false;
     }
 }

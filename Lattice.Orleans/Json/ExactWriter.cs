@@ -44,8 +44,8 @@ internal sealed class ExactWriter
     /// <summary>Whether only reading the JSON can show that it has all of the state.</summary>
     public bool IsDoubtful { get; set; }
 
-    /// <summary>The classes of the application that the state contains.</summary>
-    public HashSet<ObjectShape> Classes { get; } = [];
+    /// <summary>The classes and enums of the application that the state contains.</summary>
+    public HashSet<TypeShape> Classes { get; } = [];
 
     /// <summary>The result may lie in the buffer, whose former content it replaces.</summary>
     public ReadOnlyMemory<byte> Write(object? state, Type declared, JsonOutput buffer)
@@ -88,6 +88,7 @@ internal sealed class ExactWriter
     {
         if (IsDeclaredScalar(value, position) && Scalars.TryWrite(Json, value!, ((ValueShape)position.Shape!).Kind))
         {
+            NoteIfOfApplication(position.Shape);
             return;
         }
 
@@ -256,6 +257,7 @@ internal sealed class ExactWriter
 
     private void WriteWhole(object value, TypeShape shape, Position position)
     {
+        NoteIfOfApplication(shape);
         IsDoubtful |= shape is not ValueShape { IsExact: true } || (position.Converter is not null && value is not Enum);
         if (shape.Type != position.Type && value is not (string or bool or long) && !HasConverter(position))
         {
@@ -339,6 +341,12 @@ internal sealed class ExactWriter
 
         _lastClass = shape;
         IsDoubtful |= !shape.IsExact;
+        NoteIfOfApplication(shape);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void NoteIfOfApplication(TypeShape shape)
+    {
         if (shape.IsOfApplication)
         {
             Classes.Add(shape);

@@ -151,8 +151,8 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
 
     private static InvalidOperationException Ambiguous(Type type, string member) =>
         new(
-            $"A later version of the application has stored a value for {type}.{member}, which this version lacks. This write removes "
-                + $"that {type.Name} and adds another, so it is unknown whether the value belongs to the new one. Nothing was written. Run "
+            $"A later version of the application has stored a value for {type}.{member}, which this version lacks. This write no longer has "
+                + $"that {type.Name}, but one that may be its copy, so it is unknown where the value belongs. Nothing was written. Run "
                 + "the later version, or change the object in place. To give these values up, add this line: "
                 + DeclaredChanges.Line(type, $".Removed(\"{member}\")")
         );

@@ -104,10 +104,6 @@ internal sealed class ObjectShape : TypeShape
     /// <summary>Returns the index of the member with an id; -1 if there is none.</summary>
     public int IndexOfId(string id) => _byId.GetValueOrDefault(id, -1);
 
-    /// <summary>Whether a stored name is that of a member, or has been.</summary>
-    public bool MayHave(string name) =>
-        IndexOfSimilar(name) >= 0 || Changes.Renamed.Exists(change => JsonMember.AreSimilar(change.Former, name));
-
     /// <summary>Whether the values define every field, so that no code of the application has to run.</summary>
     [MethodImpl(Hot.Path)]
     public bool IsDefinedBy(JsonElement[] values)

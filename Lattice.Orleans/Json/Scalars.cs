@@ -33,6 +33,8 @@ internal static class Scalars
     private const int FractionStart = 20;
     private const int FractionLength = 8;
 
+    private const int MaxSingleBytes = 32;
+
     private static readonly byte[] TypeOfBytes = JsonOutput.Member(Metadata.TypeName, TypeNames.Format(typeof(byte[])));
 
     public static ScalarKind KindOf(Type type) =>
@@ -117,6 +119,16 @@ internal static class Scalars
             _ => null,
         };
 
+    /// <summary>Returns a number that was read from a text, unless the next write would change that text, as from "007" to 7.</summary>
+    /// <exception cref="InvalidCastException">It would.</exception>
+    public static object? RequireUnchanged(object? read, JsonElement json, ValueShape shape)
+    {
+        bool isNumberInText = json.ValueKind == JsonValueKind.String && shape.Kind is >= ScalarKind.Int32 and <= ScalarKind.Single;
+        return isNumberInText && Convert.ToString(read, CultureInfo.InvariantCulture) != JsonText.Of(json)
+            ? throw new InvalidCastException("The stored text is not that of a number.")
+            : read;
+    }
+
     [MethodImpl(Hot.Path)]
     private static object? TryReadText(JsonElement json, ScalarKind kind) =>
         kind switch
@@ -139,10 +151,20 @@ internal static class Scalars
             ScalarKind.Int32 or ScalarKind.Int64 or ScalarKind.Integer => ReadInteger(json, shape.Type),
             ScalarKind.Decimal when json.TryGetDecimal(out decimal number) => number,
             ScalarKind.Double => json.GetDouble(),
-            ScalarKind.Single => json.GetSingle(),
+            ScalarKind.Single => ReadSingle(json),
             ScalarKind.Text => json.GetRawText(),
             _ => null,
         };
+
+    private static float ReadSingle(JsonElement json)
+    {
+        float number = json.GetSingle();
+        Span<byte> text = stackalloc byte[MaxSingleBytes];
+        number.TryFormat(text, out int length, provider: CultureInfo.InvariantCulture);
+        return double.Parse(text[..length], CultureInfo.InvariantCulture).Equals(json.GetDouble())
+            ? number
+            : throw new InvalidCastException("The stored number has more digits than a float.");
+    }
 
     /// <summary>Orleans' JSON serializer would round the number that another version of the class has stored.</summary>
     private static object ReadInteger(JsonElement json, Type type)

@@ -78,7 +78,7 @@ internal sealed class StateSerializer : IGrainStorageSerializer
     }
 
     /// <inheritdoc cref="ClassRegistry.RequireRegisteredAsync"/>
-    public ValueTask RequireRegisteredAsync(IReadOnlyCollection<ObjectShape> classes, CancellationToken cancellation) =>
+    public ValueTask RequireRegisteredAsync(IReadOnlyCollection<TypeShape> classes, CancellationToken cancellation) =>
         _classes.RequireRegisteredAsync(classes, cancellation);
 
     /// <exception cref="InvalidOperationException">The state must not be stored.</exception>
@@ -140,7 +140,7 @@ internal sealed class StateSerializer : IGrainStorageSerializer
                 return (state, findings);
             }
         }
-        catch (UndeclaredChangeException) when (_classes.MayExplain(findings.Strangers))
+        catch (Exception) when (_classes.MayExplain(findings.Strangers))
         {
             // A later version may have declared it.
         }

@@ -44,7 +44,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
     private StateObjects? _kept;
 
     // The classes of the states that the next store writes.
-    private readonly HashSet<ObjectShape> _classes = [];
+    private readonly HashSet<TypeShape> _classes = [];
 
     /// <summary>
     /// Reads the stored state. A store whose outcome was unknown, even that of an earlier activation, has either happened before or is

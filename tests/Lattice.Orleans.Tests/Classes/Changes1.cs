@@ -28,3 +28,14 @@ public enum Stage
     Open,
     Paid,
 }
+
+[GenerateSerializer]
+public sealed record Place((double Lat, double Lon) At = default, Stage Stage = Stage.Open, IUser? Owner = null);
+
+[GenerateSerializer]
+public sealed record Addr(string Town = "");
+
+[GenerateSerializer]
+public sealed record Home(Addr? Address = null);
+
+public interface IUser : IGrainWithStringKey;

@@ -33,3 +33,14 @@ public enum Stage
     Reserved,
     Paid,
 }
+
+[GenerateSerializer]
+public sealed record Place((double Lon, double Lat) At = default, string Stage = "", ICustomer? Owner = null);
+
+[GenerateSerializer]
+public sealed record Location(string City = "");
+
+[GenerateSerializer]
+public sealed record Home(Location? Address = null);
+
+public interface ICustomer : IGrainWithStringKey;

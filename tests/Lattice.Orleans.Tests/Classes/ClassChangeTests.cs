@@ -92,6 +92,38 @@ public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_enum_is_known_also_where_any_object_can_stand()
+    {
+        await StoreAsync<List<object>>([V1.Stage.Paid]);
+
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(2)), "Paid had the number 1");
+    }
+
+    [Fact]
+    public async Task A_reordered_tuple_an_enum_as_a_text_and_a_renamed_grain_interface_are_refused()
+    {
+        await StoreAsync(new V1.Place((52, 13)));
+
+        Exception refused = await RefusalAsync(silo => silo.WithClasses(2));
+
+        AssertHas(refused, "was stored as (Lat, Lon), and is (Lon, Lat) now");
+        AssertHas(refused, """.Convert("Stage", """);
+        AssertHas(refused, $"give it [Alias(\"{typeof(V1.IUser)}\")]");
+    }
+
+    [Fact]
+    public async Task A_class_and_its_only_member_can_be_renamed_together()
+    {
+        await StoreAsync(new V1.Home(new("Rome")));
+        AssertHas(await RefusalAsync(silo => silo.WithClasses(2)), """Location>(c => c.Renamed("Town", to: "City"));""");
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Location>(c => c.Renamed("Town", to: "City"));
+        await second.ReplaceAsync<V2.Home>("value", home => new(new(home.Address!.City + "!")));
+
+        Assert.Equal("Rome!", (await _first.ReadAsync<V1.Home>("value")).Address!.Town);
+    }
+
+    [Fact]
     public async Task A_type_that_cannot_take_the_stored_values_needs_a_conversion_which_runs_once()
     {
         await StoreAsync(new V1.Price(350, Tax: null, ["a", "a"]));

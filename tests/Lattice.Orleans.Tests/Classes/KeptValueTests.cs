@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Lattice.Orleans.Classes;
 using V1 = Lattice.Orleans.Tests.Classes.Version1;
 using V2 = Lattice.Orleans.Tests.Classes.Version2;
@@ -111,6 +112,24 @@ public sealed class KeptValueTests : IAsyncLifetime, IDisposable
         await Assert.ThrowsAsync<InvalidOperationException>(() => _first.ChangeAsync<V1.Profile>(profile => profile.Lines = [new()]));
 
         Assert.Equal([1, 2], (await _second.ReadAsync<V2.Profile>()).Lines.Select(line => line.Discount));
+    }
+
+    [Fact]
+    public async Task A_set_whose_items_differ_only_in_a_newer_member_cannot_be_read()
+    {
+        V2.Address[] addresses = [new("Rome", "1"), new("Rome", "2")];
+        await _second.ReplaceAsync<HashSet<V2.Address>>("set", _ => [.. addresses]);
+        await _second.ReplaceAsync<ImmutableHashSet<V2.Address>>("immutable", _ => [.. addresses]);
+        await _second.ReplaceAsync<Dictionary<V2.Address, int>>("keys", _ => addresses.ToDictionary(address => address, _ => 1));
+
+        Exception[] failures =
+        [
+            await Assert.ThrowsAsync<InvalidOperationException>(() => _first.ReadAsync<HashSet<V1.Address>>("set")),
+            await Assert.ThrowsAsync<InvalidOperationException>(() => _first.ReadAsync<ImmutableHashSet<V1.Address>>("immutable")),
+            await Assert.ThrowsAsync<InvalidOperationException>(() => _first.ReadAsync<Dictionary<V1.Address, int>>("keys")),
+        ];
+
+        Assert.All(failures, failure => Assert.Contains("some would be lost", failure.Message, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -8,6 +8,7 @@ using Orleans.TestingHost;
 namespace Lattice.Orleans.Tests.Classes;
 
 /// <summary>Grains of each provider move between running silos of two versions.</summary>
+[Full(Part.Applications)]
 public sealed class RollbackTests
 {
     private readonly InMemoryLatticeClient _lattice = new();
@@ -68,11 +69,12 @@ public sealed class RollbackTests
         foreach ((int key, (SiloHandle source, SiloHandle target)) in moves.Index())
         {
             GrainId grain = VersionedSilos.IdOf("ProfileGrain", $"{key}");
-            await On(second, grain).SetAsync("IsBlocked", "True");
-            await silos.DeactivateAsync(grain);
+            await ServicesOf(second)
+                .GetRequiredKeyedService<IGrainStorage>(VersionedSilos.Storage)
+                .WriteStateAsync("profile", grain, new GrainState<Version2.Profile>(new() { IsBlocked = true }));
             await On(source, grain).ReadAsync();
 
-            await silos.MigrateAsync(grain, target.SiloAddress);
+            await silos.MigrateAsync(grain, target.SiloAddress).WaitAsync(OrderApplication.Timeout);
             await On(target, grain).SetAsync("Points", "1");
 
             StoredState<Version2.Profile>? stored = await ServicesOf(second)

@@ -225,6 +225,7 @@ public sealed class ExactJsonTests : IDisposable
     [InlineData("null")]
     [InlineData("1.5")]
     [InlineData("1e30")]
+    [InlineData("\"007\"")]
     [InlineData("\"many\"")]
     public void A_value_that_its_member_cannot_hold_fails_the_read(string stored)
     {
@@ -234,6 +235,12 @@ public sealed class ExactJsonTests : IDisposable
 
         Assert.Contains("Customer.Balance is no System.Int64", failure.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_float_is_not_rounded_from_a_double() =>
+        Assert.Throws<InvalidOperationException>(() =>
+            Read<Box<float>>(Replace(Write(new Box<float> { Value = 1.5f }), "1.5", "52.520008123"))
+        );
 
     [Fact]
     public void Common_values_have_the_text_of_Orleans()
