@@ -10,18 +10,16 @@ namespace Orleans.Hosting;
 public static class LatticeDeploymentExtensions
 {
     /// <summary>Declares what the changes of a stored class or enum mean. A silo that needs such a line prints it, and does not start.</summary>
-    /// <typeparam name="T">The class or enum. Derived classes inherit all declarations except conversions.</typeparam>
+    /// <typeparam name="T">The class or enum. Derived classes inherit all declarations except <c>ConvertFrom</c>.</typeparam>
     /// <param name="silo">The silo.</param>
     /// <param name="configure">Makes the declarations.</param>
     /// <returns>The same silo.</returns>
     public static ISiloBuilder ConfigureLatticeClass<T>(this ISiloBuilder silo, Action<StoredClass<T>> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
-        silo.Services.Configure<DeclaredChanges>(declared =>
-        {
-            declared.ByClass.TryAdd(typeof(T), new ClassChanges());
-            configure(new StoredClass<T>(declared.ByClass[typeof(T)]));
-        });
+        var changes = new ClassChanges();
+        configure(new StoredClass<T>(changes));
+        silo.Services.Configure<DeclaredChanges>(declared => declared.All.Add((typeof(T), changes)));
         return silo;
     }
 

@@ -67,10 +67,14 @@ public sealed class StoredClass<T>
     private StoredClass<T> Add<TFormer, TResult>(string? member, Func<TFormer, TResult> convert)
     {
         ArgumentNullException.ThrowIfNull(convert);
-        if (typeof(T).IsEnum || typeof(T).IsAbstract || typeof(T).IsAssignableTo(typeof(System.Collections.IEnumerable)))
+        if (
+            typeof(T).IsEnum
+            || (typeof(T).IsAbstract && member is null)
+            || typeof(T).IsAssignableTo(typeof(System.Collections.IEnumerable))
+        )
         {
             throw new ArgumentException(
-                $"{typeof(T)} is an enum, a collection or abstract, and cannot have a conversion. Convert the member that has it, or each "
+                $"{typeof(T)} is an enum, a collection or abstract, and cannot have this conversion. Convert the member that has it, or each "
                     + "derived class.",
                 nameof(convert)
             );

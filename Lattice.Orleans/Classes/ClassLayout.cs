@@ -74,13 +74,17 @@ internal sealed record ClassRecord(string[] Names, ClassVersion[] Versions, Name
         : [];
 }
 
-/// <param name="Generation">Its <see cref="ClassChanges.Generation"/>.</param>
+/// <param name="Conversions">For each of its conversions the member; empty for one of the whole object.</param>
 /// <param name="Members">In the order of their names.</param>
 /// <param name="UsedOn">The last day on which a silo has run with it.</param>
-internal sealed record ClassVersion(int Generation, RecordedMember[] Members, DateOnly UsedOn = default)
+internal sealed record ClassVersion(string[] Conversions, RecordedMember[] Members, DateOnly UsedOn = default)
 {
+    /// <inheritdoc cref="ClassChanges.Generation"/>
+    [JsonIgnore]
+    public int Generation => Conversions.Length;
+
     public bool IsSameAs(ClassVersion other) =>
-        Generation == other.Generation && Members.Select(WithoutInitial).SequenceEqual(other.Members.Select(WithoutInitial));
+        Conversions.SequenceEqual(other.Conversions) && Members.Select(WithoutInitial).SequenceEqual(other.Members.Select(WithoutInitial));
 
     private static RecordedMember WithoutInitial(RecordedMember member) => member with { Initial = null };
 }

@@ -89,9 +89,11 @@ internal sealed class ClassRegistry : IDisposable
     public async Task<(IClassHistory History, List<string> Conflicts)> InspectAsync(CancellationToken cancellation)
     {
         ILatticeClient lattice = await _clients.GetAsync(Options).ConfigureAwait(false);
-        ClassMerge merge = Begin((await ReadAsync(lattice, cancellation).ConfigureAwait(false)).Layout);
+        (_, ClassLayout stored) = await ReadAsync(lattice, cancellation).ConfigureAwait(false);
+        ClassMerge merge = Begin(stored);
         List<string> conflicts = AddAll(merge, added: [], fitting: []);
-        return (new KnownClasses(merge.Result, _own, _json, Today), conflicts);
+        var known = new KnownClasses(merge.Result, _own, _json, Today);
+        return (known, [.. conflicts.Union(await CheckNewKindsAsync(lattice, stored, known, cancellation).ConfigureAwait(false))]);
     }
 
     public void Dispose() => _turn.Dispose();
@@ -146,14 +148,13 @@ internal sealed class ClassRegistry : IDisposable
         }
 
         ClassMerge merge = Begin(stored);
-        StoredKind[] newKinds = _isLoaded ? [] : Array.FindAll(_kinds.Value, kind => merge.Find(RootOf(kind)) is null);
         List<Type> fitting = [];
         List<string> conflicts = AddAll(merge, added ?? [], fitting);
         var known = new KnownClasses(merge.Result, _own, _json, Today);
         if (_registered.IsEmpty)
         {
             RequireNone(conflicts);
-            RequireNone(await SampleAsync(lattice, newKinds, known, cancellation).ConfigureAwait(false));
+            RequireNone(await CheckNewKindsAsync(lattice, stored, known, cancellation).ConfigureAwait(false));
         }
 
         // Reads need only the result. They go on while full disks or a quota refuse its write.
@@ -211,11 +212,22 @@ internal sealed class ClassRegistry : IDisposable
         return conflicts;
     }
 
-    private async Task<string[]> SampleAsync(ILatticeClient lattice, StoredKind[] kinds, KnownClasses known, CancellationToken cancellation)
+    /// <summary>The layout says nothing about the stored values of a kind that it lacks.</summary>
+    private async Task<string[]> CheckNewKindsAsync(
+        ILatticeClient lattice,
+        ClassLayout stored,
+        KnownClasses known,
+        CancellationToken cancellation
+    )
     {
+        HashSet<string> names = [.. stored.Classes.SelectMany(record => record.Names)];
+        StoredKind[] added = Array.FindAll(_kinds.Value, kind => !OrleansData.Includes(kind.Declared) && !names.Contains(kind.ToString()));
         var sample = new StoredSample(lattice, Service, _json, known);
-        IEnumerable<StoredKind> ofApplication = kinds.Where(kind => !OrleansData.Includes(kind.Declared));
-        string[][] found = await Task.WhenAll(ofApplication.Select(kind => sample.CheckAsync(kind, cancellation))).ConfigureAwait(false);
+        var renamed = new RenamedKinds(lattice, Service, stored, _own, _kinds.Value);
+        string[][] found = await Task.WhenAll(
+                added.SelectMany(kind => new[] { sample.CheckAsync(kind, cancellation), renamed.CheckAsync(kind, cancellation) })
+            )
+            .ConfigureAwait(false);
         return [.. found.SelectMany(conflicts => conflicts).Distinct()];
     }
 

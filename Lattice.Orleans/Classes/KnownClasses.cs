@@ -7,11 +7,15 @@ namespace Lattice.Orleans.Classes;
 internal sealed class KnownClasses(ClassLayout layout, OwnClasses own, ExactJson json, DateOnly today) : IClassHistory
 {
     private readonly ConcurrentDictionary<(ObjectShape, ObjectShape?), IMemberHistory> _members = new();
+    private readonly ConcurrentDictionary<OwnClass, ClassRecord> _enums = new();
 
     public DateOnly Today => today;
 
     public IMemberHistory Of(ObjectShape shape, ObjectShape? former = null) =>
         _members.TryGetValue((shape, former), out IMemberHistory? known) ? known : _members[(shape, former)] = Create(shape, former);
+
+    public IReadOnlyList<string> NamesInEnum(Type type, string member) =>
+        own.Of(type) is { } present ? _enums.GetOrAdd(present, RequireFitting).NamesOf(member) : [member];
 
     /// <summary>Returns the history of a class, with this silo's version.</summary>
     /// <exception cref="UndeclaredChangeException">That does not fit the former ones.</exception>

@@ -32,6 +32,16 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
             yield return $"The class {own} stores the member {name}. Delete its call of Removed.";
         }
 
+        if (
+            own.Shape?.Type.BaseType is { } above
+            && classes.Shapes.Changes.Of(above).OfWhole(generation: 0) is not null
+            && own.Changes.OfWhole(generation: 0) is null
+        )
+        {
+            yield return $"The conversion of {above} does not apply to its derived class {own}. Add one for it: "
+                + DeclaredChanges.Line(Type, ".ConvertFrom((FormerClass former) => ...)");
+        }
+
         // Earlier conversions concern the members of a former class.
         foreach (Conversion step in own.Changes.Conversions.AsEnumerable().Reverse().TakeWhile(step => step.Member is not null))
         {
@@ -56,11 +66,11 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
     /// <summary>Returns a message with the line to add for each change that needs one.</summary>
     public IEnumerable<string> CheckChanges()
     {
-        if (record.Versions.Any(version => version.Generation > own.Version.Generation))
+        if (!Array.TrueForAll(record.Versions, HasConversionsOf))
         {
             return
             [
-                $"Stored objects of the class {own} may have passed a conversion that this version lacks. Keep all its calls of Convert and ConvertFrom.",
+                $"Stored objects of the class {own} may have passed a conversion that this version lacks. Keep all its calls of Convert and ConvertFrom, and add new ones after them.",
             ];
         }
 
@@ -80,6 +90,19 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
         string[] now = member.Elements?.Split(", ") ?? [];
         return now.Index().Any(next => next.Item != "" && before.Contains(next.Item) && before.ElementAtOrDefault(next.Index) != next.Item);
     }
+
+    private bool HasConversionsOf(ClassVersion former) =>
+        former.Generation <= own.Version.Generation
+        && former.Conversions.Zip(own.Version.Conversions, record.AreOneMember).All(isSame => isSame);
+
+    /// <summary>Returns the members that have last had each number of an enum.</summary>
+    private RecordedMember[] FindLastHolders() =>
+        [
+            .. record
+                .Versions.SelectMany(version => version.Members.GroupBy(member => member.Id))
+                .GroupBy(holders => holders.Key)
+                .SelectMany(ofNumber => ofNumber.Last()),
+        ];
 
     private string NameInUse(NameChange change) =>
         $"In the class {own}, the member {change.Former} was renamed to {change.Later}, and another member has one of these names now. "
@@ -192,7 +215,7 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
     /// <summary>The values of an enum are stored as numbers.</summary>
     private IEnumerable<string> CheckNumbers()
     {
-        RecordedMember[] former = record.Versions.LastOrDefault()?.Members ?? [];
+        RecordedMember[] former = FindLastHolders();
         foreach (RecordedMember member in former.Where(member => !IsReplaced(member.Name) && !IsRemoved(member.Name)))
         {
             RecordedMember[] holders = Array.FindAll(own.Version.Members, present => present.Id == member.Id);

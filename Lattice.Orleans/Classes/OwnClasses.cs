@@ -43,7 +43,7 @@ internal sealed class OwnClasses(TypeShapes shapes)
     public OwnClass OfRoot(string name, Type state)
     {
         var position = new Position(state);
-        var version = new ClassVersion(Generation: 0, [new RecordedMember(RootMember, Id: null, TypeAt(position))]);
+        var version = new ClassVersion(Conversions: [], [new RecordedMember(RootMember, Id: null, TypeAt(position))]);
         return new OwnClass(name, Shape: null, version, new ClassChanges(), new Dictionary<string, Position> { [RootMember] = position });
     }
 
@@ -113,7 +113,7 @@ internal sealed class OwnClasses(TypeShapes shapes)
 
         if (shape is ValueShape { HasConverter: false, Type.IsEnum: true })
         {
-            var numbers = new ClassVersion(Generation: 0, InOrder(MembersOfEnum(type)));
+            var numbers = new ClassVersion(Conversions: [], InOrder(MembersOfEnum(type)));
             return new OwnClass(NameOf(type), shape, numbers, shapes.Changes.Of(type), new Dictionary<string, Position>());
         }
 
@@ -136,7 +136,7 @@ internal sealed class OwnClasses(TypeShapes shapes)
         return new OwnClass(
             NameOf(shape.Type),
             shape,
-            new ClassVersion(shape.Changes.Generation, InOrder(members)),
+            new ClassVersion([.. shape.Changes.Conversions.Select(step => step.Member ?? "")], InOrder(members)),
             shape.Changes,
             shape
                 .Members.Where(member => !member.IsComputed)

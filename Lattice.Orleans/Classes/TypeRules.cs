@@ -49,6 +49,15 @@ internal sealed class TypeRules(OwnClasses own, Func<string, OwnClass, bool> con
             return true;
         }
 
+        if (
+            own.Of(position.Type)?.Changes.OfWhole(generation: 0) is { } whole
+            && whole.Former != position.Type
+            && former.Kind != TypeKind.Class
+        )
+        {
+            return Takes(former, new Position(whole.Former));
+        }
+
         if (former.IsNullable && position.IsStruct)
         {
             return false;

@@ -37,25 +37,26 @@ internal sealed class ClassChanges
 /// <summary>The <see cref="ClassChanges"/> of a silo.</summary>
 internal sealed class DeclaredChanges
 {
-    public Dictionary<Type, ClassChanges> ByClass { get; } = [];
+    /// <summary>In the order of the calls that made them.</summary>
+    public List<(Type Class, ClassChanges Changes)> All { get; } = [];
 
     /// <summary>Returns the line that declares a change.</summary>
     /// <param name="type">The class.</param>
     /// <param name="calls">Such as <c>.Removed("Fax")</c>.</param>
     public static string Line(Type type, string calls) => $"silo.ConfigureLatticeClass<{TypeNames.InCode(type)}>(c => c{calls});";
 
-    /// <summary>A class inherits the changes of names from its base classes, but no conversion.</summary>
+    /// <summary>A class inherits the changes of the members of its base classes.</summary>
     public ClassChanges Of(Type type)
     {
         var all = new ClassChanges();
-        foreach (ClassChanges declared in StateMember.WithBaseClasses(type).Select(ByClass.GetValueOrDefault).OfType<ClassChanges>())
+        foreach ((Type owner, ClassChanges declared) in All.Where(next => type == next.Class || type.IsSubclassOf(next.Class)))
         {
             all.Renamed.AddRange(declared.Renamed);
             all.Replaced.AddRange(declared.Replaced);
             all.Removed.AddRange(declared.Removed);
+            all.Conversions.AddRange(declared.Conversions.Where(conversion => conversion.Member is not null || owner == type));
         }
 
-        all.Conversions.AddRange(ByClass.GetValueOrDefault(type)?.Conversions ?? []);
         return all;
     }
 }

@@ -143,7 +143,10 @@ internal sealed class CollectionReader(ExactReader reader, CollectionShape shape
         reader.Read(json, at, initial: default, path is null ? null : ExactNotes.Below(path, index));
 
     private object ReadPair(string name, JsonElement value, DictionaryKeys keys) =>
-        shape.Factory.PairOf(keys.Parse(name), reader.Read(value, _items, initial: default, ExactNotes.Below(path, name)));
+        shape.Factory.PairOf(
+            keys.Parse(keys.Position.Type.IsEnum ? reader.PresentNameOf(name, reader.Shapes.At(keys.Position)) : name),
+            reader.Read(value, _items, initial: default, ExactNotes.Below(path, name))
+        );
 
     private Array ReadGrid(JsonElement rows)
     {

@@ -52,6 +52,7 @@ internal sealed class CollectionWriter(ExactWriter writer)
         writer.WriteType(shape, position);
         if (shape.Keys is { } keys)
         {
+            writer.NoteIfOfApplication(writer.Shapes.At(keys.Position));
             WritePairs([.. shape.Factory.PairsOf(collection)], keys, shape.ItemsAt(position));
         }
         else

@@ -52,6 +52,13 @@ internal sealed class DictionaryKeys(Type type)
         }
 
         bool usesConverter = type != typeof(char) && _converter.CanConvertFrom(typeof(string));
-        return (usesConverter ? _converter.ConvertFromInvariantString(name) : new JValue(name).ToObject(type))!;
+        object key = (usesConverter ? _converter.ConvertFromInvariantString(name) : new JValue(name).ToObject(type))!;
+
+        // A version with texts as keys may have stored "007", which the next write would change.
+        return Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64 && NameOf(key) != name
+            ? throw new InvalidOperationException(
+                $"A stored dictionary has a key that is no {type.Name}. Run the version that has written it."
+            )
+            : key;
     }
 }

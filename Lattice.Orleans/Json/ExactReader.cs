@@ -70,6 +70,18 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
         return conversions.Aggregate(former, (value, conversion) => conversion.Run(value));
     }
 
+    /// <summary>Returns the name that a member of an enum has in this version.</summary>
+    public string PresentNameOf(string stored, TypeShape shape)
+    {
+        if (Enum.TryParse(shape.Type, stored, out _))
+        {
+            return stored;
+        }
+
+        findings.NoteStranger(shape, stored);
+        return history.NamesInEnum(shape.Type, stored).FirstOrDefault(name => Enum.IsDefined(shape.Type, name)) ?? stored;
+    }
+
     /// <summary>Finds the stored values of an object that has been written by any version of its class.</summary>
     public StoredMembers Match(JsonElement json, ObjectShape shape) =>
         StoredMembers.TryMatchUnchanged(json, shape)
@@ -103,6 +115,16 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
             return Read(json, position.Type.IsAssignableFrom(type) ? new Position(type) : position, initial: default, path: null);
         }
 
+        if (
+            declared is ObjectShape { Changes: { Generation: > 0 } changes }
+            && changes.OfWhole(generation: 0) is { } whole
+            && WasNoObject(json, whole)
+        )
+        {
+            findings.HasAppliedChange = true;
+            return Convert(json, [whole], path);
+        }
+
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array) || declared is ValueShape)
         {
             return ReadScalar(json, position, declared);
@@ -114,6 +136,12 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
             ? new ObjectReader(this, shape, stored, path).Read(id: null, initial)
             : ReadContainer(json, position, initial, path);
     }
+
+    /// <summary>Whether a class has taken the place of a number, a text or a collection, and this one was stored before that.</summary>
+    private bool WasNoObject(JsonElement json, Conversion whole) =>
+        Shapes.At(new Position(whole.Former)) is not ObjectShape
+        && Metadata.Of(json) is { Reference: null } metadata
+        && TypeNames.GenerationOf(metadata.Type) == 0;
 
     /// <summary>Orleans' JSON serializer would take some texts for dates.</summary>
     private object? ReadScalar(JsonElement json, Position position, TypeShape declared)

@@ -125,7 +125,7 @@ internal sealed class ExactWriter
     public void WriteMembers(object owner, ObjectShape shape)
     {
         NoteClass(shape);
-        KeptMembers? kept = shape.HasKeptMembers ? Kept.Find(owner, shape) : null;
+        KeptMembers? kept = shape.FamilyKeeps.Value ? Kept.Find(owner, shape) : null;
         List<JsonMember>? skipped = null;
         foreach (JsonMember member in shape.Members)
         {
@@ -165,6 +165,15 @@ internal sealed class ExactWriter
     {
         id = _written[value] = Path.IsRoot && _written.Count == 0 ? RootId : NewId();
         return id != RootId;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void NoteIfOfApplication(TypeShape shape)
+    {
+        if (shape.IsOfApplication)
+        {
+            Classes.Add(shape);
+        }
     }
 
     public int NewId() => ++_lastId;
@@ -342,15 +351,6 @@ internal sealed class ExactWriter
         _lastClass = shape;
         IsDoubtful |= !shape.IsExact;
         NoteIfOfApplication(shape);
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private void NoteIfOfApplication(TypeShape shape)
-    {
-        if (shape.IsOfApplication)
-        {
-            Classes.Add(shape);
-        }
     }
 
     /// <summary>A computed number or text helps a reader of the JSON. Any other view is written only if it can be restored.</summary>

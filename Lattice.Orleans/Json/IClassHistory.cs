@@ -25,6 +25,9 @@ internal interface IClassHistory
     /// <param name="former">The class that a conversion reads in its place; null if none does.</param>
     /// <exception cref="UndeclaredChangeException">The class does not fit its former versions.</exception>
     IMemberHistory Of(ObjectShape shape, ObjectShape? former = null);
+
+    /// <summary>Returns all names that a member of an enum has had in any version.</summary>
+    IReadOnlyList<string> NamesInEnum(Type type, string member);
 }
 
 /// <summary>Knows the members of all versions of one class.</summary>

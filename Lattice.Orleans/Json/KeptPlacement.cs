@@ -131,23 +131,28 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
         return areAlike ? [.. pairs, .. byPath.Values.Zip(moved)] : pairs;
     }
 
-    /// <summary>An object that is gone was deleted, unless a new one of its class may have taken its place.</summary>
+    /// <summary>An object that is gone was deleted, unless a new one of its class, or of one with the same base class, may have taken its place.</summary>
     private void RequireNoChangedCopy()
     {
-        HashSet<ObjectShape> withNewObjects = [.. _new.Select(next => next.Shape)];
-        foreach (StateObject gone in _gone.Where(gone => gone.Kept is not null && withNewObjects.Contains(gone.Shape)))
+        ILookup<object, ObjectShape> added = _new.Select(next => next.Shape).Distinct().ToLookup(object (shape) => shape.FamilyKeeps);
+        foreach (StateObject gone in _gone)
         {
-            IMemberHistory members = history.Of(gone.Shape);
-            foreach (JsonProperty kept in gone.Kept!.Members)
+            foreach (JsonProperty kept in gone.Kept?.Members ?? [])
             {
                 string name = JsonText.NameOf(kept);
-                if (members.FateOf(name) == MemberFate.Newer && !members.IsInitial(name, kept.Value))
+                if (
+                    IsNewer(gone.Shape, name)
+                    && added[gone.Shape.FamilyKeeps].Any(shape => IsNewer(shape, name))
+                    && !history.Of(gone.Shape).IsInitial(name, kept.Value)
+                )
                 {
                     throw Ambiguous(gone.Shape.Type, JsonMember.Declared(name));
                 }
             }
         }
     }
+
+    private bool IsNewer(ObjectShape shape, string member) => history.Of(shape).FateOf(member) == MemberFate.Newer;
 
     private static InvalidOperationException Ambiguous(Type type, string member) =>
         new(

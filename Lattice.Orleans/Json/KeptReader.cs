@@ -21,7 +21,7 @@ internal sealed class KeptReader(ReadObjects source, Type state, IClassHistory h
         KeptMembers? kept = needed is [] ? null : new KeptMembers(source, path, needed);
         if (kept is not null)
         {
-            shape.HasKeptMembers = true;
+            shape.FamilyKeeps.Value = true;
             KeptMembers.ByOwner.AddOrUpdate(owner, kept);
         }
 

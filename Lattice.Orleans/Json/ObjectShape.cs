@@ -11,6 +11,8 @@ namespace Lattice.Orleans.Json;
 /// <summary>A class or struct, with the members that Orleans' JSON serializer writes, and all others that have <c>[Id]</c>.</summary>
 internal sealed class ObjectShape : TypeShape
 {
+    private static readonly ConditionalWeakTable<Type, StrongBox<bool>> Families = [];
+
     private readonly Dictionary<string, int> _byName = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _bySimilarName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, int> _byId = new(StringComparer.Ordinal);
@@ -23,6 +25,7 @@ internal sealed class ObjectShape : TypeShape
         : base(type)
     {
         (Contract, Changes) = (contract, changes);
+        FamilyKeeps = Families.GetOrCreateValue(StateMember.WithBaseClasses(type).FirstOrDefault(StateMember.IsOfApplication, type));
         List<StateMember> remaining = [.. StateMember.Of(type)];
         JsonProperty[] properties = [.. contract?.Properties.Where(property => property is { Ignored: false, Readable: true }) ?? []];
         List<JsonMember> members = [.. properties.Select(property => Describe(property, remaining)).OrderBy(member => member.IsView)];
@@ -71,8 +74,11 @@ internal sealed class ObjectShape : TypeShape
 
     public bool HasCallbacks { get; }
 
-    /// <summary>Whether any of its objects was read with <see cref="KeptMembers"/>. Until then, a writer need not look for them.</summary>
-    public bool HasKeptMembers { get; set; }
+    /// <summary>
+    /// Shared by the classes with one base class. It says whether any of their objects was read with <see cref="KeptMembers"/>. Until then,
+    /// a writer need not look for them.
+    /// </summary>
+    public StrongBox<bool> FamilyKeeps { get; }
 
     /// <summary>Runs the <see cref="Constructor"/>; null unless that is the one without parameters.</summary>
     public Func<object>? CreateDefault { get; }

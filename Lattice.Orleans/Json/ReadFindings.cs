@@ -16,7 +16,7 @@ internal sealed class ReadFindings
     /// <summary>Whether a renamed member was found, or a conversion has run.</summary>
     public bool HasAppliedChange { get; set; }
 
-    public void NoteStranger(ObjectShape shape, string name) => (Strangers ??= []).Add(Describe(shape, name));
+    public void NoteStranger(TypeShape shape, string name) => (Strangers ??= []).Add(Describe(shape, name));
 
     public void NoteUnknown(ObjectShape shape, string name, JsonElement value, MemberFate fate)
     {
@@ -37,5 +37,5 @@ internal sealed class ReadFindings
         }
     }
 
-    private static string Describe(ObjectShape shape, string name) => $"{shape.Type}.{JsonMember.Declared(name)}";
+    private static string Describe(TypeShape shape, string name) => $"{shape.Type}.{JsonMember.Declared(name)}";
 }

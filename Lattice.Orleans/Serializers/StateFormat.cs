@@ -78,11 +78,7 @@ internal sealed class StateFormat(DefaultSerializer standard, IGrainStorageSeria
         state = default!;
         try
         {
-            if (input.ToMemory().Span.StartsWith((byte)'{'))
-            {
-                state = (T)_exact.Deserialize(input, typeof(T), configured, history, findings)!;
-            }
-
+            state = (T)_exact.Deserialize(input, typeof(T), configured, history, findings)!;
             return findings.HasAppliedChange || findings.HasValuesToKeep;
         }
         catch (Exception e) when (!findings.HasAppliedChange && e is not UndeclaredChangeException)

@@ -39,3 +39,18 @@ public sealed record Addr(string Town = "");
 public sealed record Home(Addr? Address = null);
 
 public interface IUser : IGrainWithStringKey;
+
+[GenerateSerializer]
+public abstract record Step(int Seconds);
+
+[GenerateSerializer]
+public sealed record Begun(int Seconds) : Step(Seconds);
+
+[GenerateSerializer]
+public sealed record Ended(int Seconds) : Step(Seconds);
+
+public enum Size
+{
+    Small,
+    Lrage,
+}

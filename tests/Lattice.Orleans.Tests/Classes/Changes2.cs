@@ -44,3 +44,22 @@ public sealed record Location(string City = "");
 public sealed record Home(Location? Address = null);
 
 public interface ICustomer : IGrainWithStringKey;
+
+[GenerateSerializer]
+public abstract record Step(int Seconds)
+{
+    [Id(0)]
+    public string? Note { get; init; }
+}
+
+[GenerateSerializer]
+public sealed record Begun(int Seconds) : Step(Seconds);
+
+[GenerateSerializer]
+public sealed record Ended(int Seconds) : Step(Seconds);
+
+public enum Size
+{
+    Small,
+    Large,
+}

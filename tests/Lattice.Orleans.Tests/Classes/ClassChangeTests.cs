@@ -124,6 +124,82 @@ public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_renamed_member_of_an_enum_is_found_as_a_key()
+    {
+        await StoreAsync(new Dictionary<V1.Size, int> { [V1.Size.Lrage] = 1 });
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Size>(c => c.Renamed("Lrage", to: "Large"));
+        await second.ReplaceAsync<Dictionary<V2.Size, int>>("value", sizes => new() { [V2.Size.Large] = sizes[V2.Size.Large] + 1 });
+
+        Assert.Equal(2, (await _first.ReadAsync<Dictionary<V1.Size, int>>("value"))[V1.Size.Lrage]);
+    }
+
+    [Fact]
+    public async Task The_number_of_a_removed_member_of_an_enum_is_not_reused_unnoticed()
+    {
+        await StoreAsync(V1.Size.Lrage);
+        await _cluster.StartAsync(3);
+
+        AssertHas(await RefusalAsync(silo => silo.WithVersion(4)), "Huge stands where Lrage was stored");
+    }
+
+    [Fact]
+    public async Task Derived_classes_inherit_the_conversion_of_a_member_and_no_other_takes_its_place()
+    {
+        await StoreAsync<List<V1.Step>>([new V1.Begun(2)]);
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Step>(c => c.Convert("Seconds", (int seconds) => 1000 * seconds));
+
+        Assert.Equal([new V2.Begun(2000)], await second.ReadAsync<List<V2.Step>>("value"));
+        AssertHas(
+            await RefusalAsync(silo => silo.WithClasses(2).ConfigureLatticeClass<V2.Step>(c => c.Convert("Note", (string note) => note))),
+            "Keep all its calls"
+        );
+    }
+
+    [Fact]
+    public async Task An_object_of_another_derived_class_may_be_a_changed_copy()
+    {
+        VersionedStorage.Silo second = await _cluster.StartAsync(2);
+        await StoreAsync<List<V1.Step>>([new V1.Begun(1), new V1.Ended(1)]);
+        await second.ReplaceAsync<List<V2.Step>>("value", _ => [new V2.Begun(1) { Note = "urgent" }, new V2.Ended(1)]);
+
+        Exception refused = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            _first.ReplaceAsync<List<V1.Step>>("value", steps => [new V1.Ended(2), steps[1]])
+        );
+
+        AssertHas(refused, "Begun.Note");
+    }
+
+    [Fact]
+    public async Task A_conversion_wraps_a_stored_list_in_a_class()
+    {
+        await StoreAsync<List<string>>(["Ada", "Lovelace"]);
+
+        VersionedStorage.Silo second = await StartSecondAsync<V2.Author>(c =>
+            c.ConvertFrom((List<string> names) => new(names[0], names[1]))
+        );
+        await second.ReplaceAsync<V2.Author>("value", author => author);
+
+        Assert.Equal(new V2.Author("Ada", "Lovelace"), await second.ReadAsync<V2.Author>("value"));
+    }
+
+    [Fact]
+    public async Task A_renamed_grain_class_does_not_begin_without_its_states_unnoticed()
+    {
+        const string Former = "state/profile/versioned-ProfileGrain";
+        await _first.ChangeAsync<V1.Profile>(profile => profile.Name = "Ada");
+
+        AssertHas(await RefusalAsync(RenameGrain), "give it [GrainType(\"versioned-ProfileGrain\")]");
+        await _cluster.StartAsync(silo =>
+            RenameGrain(silo.ConfigureLatticeClass<V1.Profile>(c => c.Replaced(Former, by: "state/profile/profile-1")))
+        );
+
+        // The attributes of the classes then name them.
+        static void RenameGrain(ISiloBuilder silo) => silo.WithVersion(1).Services.RemoveAt(0);
+    }
+
+    [Fact]
     public async Task A_type_that_cannot_take_the_stored_values_needs_a_conversion_which_runs_once()
     {
         await StoreAsync(new V1.Price(350, Tax: null, ["a", "a"]));

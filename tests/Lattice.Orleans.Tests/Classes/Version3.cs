@@ -66,3 +66,8 @@ internal sealed class WalletGrain([TransactionalState("wallet", VersionedSilos.S
 
 [GrainType("journal-3")]
 internal sealed class JournalGrain : JournaledProfile<Profile>;
+
+public enum Size
+{
+    Small,
+}

@@ -63,3 +63,9 @@ internal sealed class WalletGrain([TransactionalState("wallet", VersionedSilos.S
 
 [GrainType("journal-4")]
 internal sealed class JournalGrain : JournaledProfile<Profile>;
+
+public enum Size
+{
+    Small,
+    Huge,
+}

@@ -243,6 +243,12 @@ public sealed class ExactJsonTests : IDisposable
         );
 
     [Fact]
+    public void A_key_that_is_read_as_a_number_keeps_its_text() =>
+        Assert.Throws<InvalidOperationException>(() =>
+            Read<Dictionary<int, int>>(Replace(Write(new Dictionary<int, int> { [7] = 1 }), "\"7", "\"007"))
+        );
+
+    [Fact]
     public void Common_values_have_the_text_of_Orleans()
     {
         var noon = new DateTime(2027, 1, 8, 12, 0, 0, DateTimeKind.Utc);
