@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Grains.Requests;
 using Lattice.Orleans.Json;
 
 namespace Lattice.Orleans.Classes;

@@ -54,6 +54,7 @@ internal sealed record Plant(Dictionary<string, Sensor> Sensors)
 [GenerateSerializer, Alias("bench.player")]
 internal sealed class Player
 {
+    [NonSerialized]
     private string _name = "";
 
     [Id(0)]

@@ -15,6 +15,7 @@ public sealed record Author(string Name = "");
 public sealed record Shipment(Stage Stage = Stage.Open);
 
 [GenerateSerializer]
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Usage", "ORLEANS0004", Justification = "The test needs a member without an id.")]
 public sealed class Note
 {
     [Id(0)]

@@ -19,6 +19,7 @@ public sealed record FormerAuthor(string Name = "");
 public sealed record Shipment(Stage Stage = Stage.Open);
 
 [GenerateSerializer]
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Usage", "ORLEANS0004", Justification = "The test needs a member without an id.")]
 public sealed class Note
 {
     [Id(0)]

@@ -122,6 +122,7 @@ public sealed class LossyWriteTests
 
     /// <summary>Only <c>_paid</c> is lost. The other fields are a cache, a lock, a handler, and one with a mark.</summary>
     [GenerateSerializer, Alias("test.lossy-basket")]
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Usage", "ORLEANS0004", Justification = "The test needs a member without an id.")]
     internal sealed class Basket
     {
         private readonly Lock _gate = new();
