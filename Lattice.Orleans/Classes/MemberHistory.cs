@@ -31,10 +31,7 @@ internal sealed class MemberHistory(ClassRecord record, int own, ClassChanges ch
     public bool IsInitial(string stored, JsonElement value)
     {
         string hash = InitialValues.HashOf(value);
-        return record
-            .Versions.Skip(own + 1)
-            .Select(version => Find(version, stored))
-            .All(member => member is null || member.Initial == hash);
+        return record.Versions.Select(version => Find(version, stored)).All(member => member is null || member.Initial == hash);
     }
 
     private static TValue Cached<TKey, TValue>(ConcurrentDictionary<TKey, TValue> cache, TKey key, Func<TKey, TValue> find)
@@ -69,8 +66,22 @@ internal sealed class MemberHistory(ClassRecord record, int own, ClassChanges ch
             return MemberFate.Newer;
         }
 
-        return Array.Exists(storing, next => next.Version.UsedOn.AddDays(DaysForRollback) >= today)
-            ? MemberFate.Removed
-            : MemberFate.Dropped;
+        if (!Array.Exists(storing, next => next.Version.UsedOn.AddDays(DaysForRollback) >= today))
+        {
+            return MemberFate.Dropped;
+        }
+
+        return MayHaveBranchedBefore(storing[0].Index) ? MemberFate.Newer : MemberFate.Removed;
     }
+
+    /// <summary>
+    /// A fix of an earlier version comes later in the layout, but has never had the members in between. That is possible unless this
+    /// version has a member that another one has brought since then.
+    /// </summary>
+    private bool MayHaveBranchedBefore(int version) =>
+        version > 0
+        && record
+            .Versions[own]
+            .Members.Select(member => Array.FindIndex(record.Versions, next => Find(next, member.Name) is not null))
+            .All(first => first < version || first == own);
 }

@@ -91,6 +91,10 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
         return now.Index().Any(next => next.Item != "" && before.Contains(next.Item) && before.ElementAtOrDefault(next.Index) != next.Item);
     }
 
+    /// <summary>A fix of an earlier version returns to its type, as a rollback does. A read of a value that it cannot hold fails.</summary>
+    private bool IsFormerType(RecordedMember member) =>
+        record.Versions.Any(version => version.Generation == own.Version.Generation && Find(version, member.Name)?.Type == member.Type);
+
     private bool HasConversionsOf(ClassVersion former) =>
         former.Generation <= own.Version.Generation
         && former.Conversions.Zip(own.Version.Conversions, record.AreOneMember).All(isSame => isSame);
@@ -182,7 +186,7 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
 
         Conversion[] steps = own.Changes.OfMember(generation, name => record.AreOneMember(name, member.Name));
         Position position = steps is [var first, ..] ? new Position(first.Former) : reader.Positions[member.Name];
-        if (types.Takes(former.Type!, position))
+        if ((steps is [] && reader == own && IsFormerType(member)) || types.Takes(former.Type!, position))
         {
             return steps is [] && HaveElementsMoved(former, member)
                 ? $"The tuple {member.Name} of {own} was stored as ({former.Elements}), and is ({member.Elements}) now. Its elements are "
@@ -216,14 +220,19 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
     private IEnumerable<string> CheckNumbers()
     {
         RecordedMember[] former = FindLastHolders();
-        foreach (RecordedMember member in former.Where(member => !IsReplaced(member.Name) && !IsRemoved(member.Name)))
+        foreach (RecordedMember member in former.Where(member => !IsRemoved(member.Name)))
         {
             RecordedMember[] holders = Array.FindAll(own.Version.Members, present => present.Id == member.Id);
             if (Find(own.Version, member.Name) is { } moved && moved.Id != member.Id)
             {
-                yield return $"In the enum {own}, {member.Name} had the number {member.Id}, and has {moved.Id} now. States store the "
-                    + $"numbers, so write '{moved.Name} = {member.Id}', and give new members new numbers. If no state has that value, "
-                    + $"add this line instead: {DeclaredChanges.Line(Type, $".Replaced(\"{member.Name}\", by: \"{member.Name}\")")}";
+                // The line names both numbers, so that it does not permit a later move.
+                var move = new NameChange($"{member.Name} = {member.Id}", $"{moved.Name} = {moved.Id}");
+                if (!record.Replaced.Contains(move))
+                {
+                    yield return $"In the enum {own}, {member.Name} had the number {member.Id}, and has {moved.Id} now. States store the "
+                        + $"numbers, so write '{moved.Name} = {member.Id}', and give new members new numbers. If no state has that value, "
+                        + $"add this line instead: {DeclaredChanges.Line(Type, $".Replaced(\"{move.Former}\", by: \"{move.Later}\")")}";
+                }
             }
             else if (holders is [var holder, ..] && !Array.Exists(holders, present => WasHolder(present, member, former)))
             {

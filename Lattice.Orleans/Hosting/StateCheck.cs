@@ -98,13 +98,24 @@ internal sealed class StateCheck(IServiceProvider services, CancellationToken ca
         (ClassRegistry, string) key = (registry, $"{folder}/{Uri.UnescapeDataString(name)}/{grain}");
         if (!_readers.TryGetValue(key, out ValueReader? reader))
         {
-            StoredKind? kind = _kinds
-                .Of(GrainType.Create(grain))
-                .FirstOrDefault(kind => kind.ToString() == key.Item2 && registry.IsFor(kind.Options));
+            StoredKind? kind = Array.Find(KindsOf(grain), kind => kind.ToString() == key.Item2 && registry.IsFor(kind.Options));
             _readers[key] = reader = kind is null ? null : CreateReader(kind);
         }
 
         return reader;
+    }
+
+    private StoredKind[] KindsOf(string grain)
+    {
+        try
+        {
+            return [.. _kinds.Of(GrainType.Create(grain))];
+        }
+        catch (Exception e) when (e is TypeLoadException or InvalidOperationException or IOException)
+        {
+            // The type of a generic grain names its arguments, which this build may lack.
+            return [];
+        }
     }
 
     private ValueReader CreateReader(StoredKind kind)

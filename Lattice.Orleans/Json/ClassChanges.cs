@@ -74,7 +74,8 @@ internal sealed class UndeclaredChangeException(string message) : InvalidOperati
         string different = DeclaredChanges.Line(type, string.Concat(changes.Select(Replaced)));
         if (!changes.Any(MayBeRenamed))
         {
-            return $"In {type}, {members}. If the members have only moved, add this line, and each keeps its values: {different}";
+            return $"In {type}, {members}. If the members have only moved, add this line, and each keeps its values: {different} "
+                + "If a member was renamed and another has taken its name, give that other member a new name instead.";
         }
 
         string same = DeclaredChanges.Line(
@@ -82,7 +83,7 @@ internal sealed class UndeclaredChangeException(string message) : InvalidOperati
             string.Concat(changes.Select(next => MayBeRenamed(next) ? Renamed(next) : Replaced(next)))
         );
         return $"In {type}, {members}. If that is one member with a new name, add this line, and it keeps its values: {same} "
-            + $"If they are different members, add this one: {different}";
+            + $"If they are different members, add this one: {different} Add Renamed for any member that has both a new name and a new place.";
 
         bool MayBeRenamed(NameChange change) => !hasMoved(change.Former) && !hasMoved(change.Later);
     }

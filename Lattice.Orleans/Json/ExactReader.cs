@@ -183,6 +183,9 @@ internal sealed class ExactReader(TypeShapes shapes, ReadObjects objects, IClass
         int generation = TypeNames.GenerationOf(metadata.Type);
         return Shapes.Of(TypeOf(json, metadata.Type, position.Type)) switch
         {
+            ObjectShape { Type.IsAbstract: true } shape => throw new InvalidOperationException(
+                $"An object of the class {shape.Type} is stored, which is abstract in this version. Remove that modifier."
+            ),
             ObjectShape shape when generation != shape.Changes.Generation => ReadOtherGeneration(json, shape, generation, path),
             ObjectShape shape when json.ValueKind == JsonValueKind.Object => new ObjectReader(this, shape, Match(json, shape), path).Read(
                 metadata.Id,

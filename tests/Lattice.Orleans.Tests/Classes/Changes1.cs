@@ -55,3 +55,6 @@ public enum Size
     Small,
     Lrage,
 }
+
+[GenerateSerializer]
+public sealed record Item(int Count = 0);

@@ -64,3 +64,6 @@ public enum Size
     Small,
     Large,
 }
+
+[GenerateSerializer]
+public sealed record Item(long Count = 0, string? Note = null);

@@ -200,6 +200,31 @@ public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_fix_of_an_earlier_version_starts_and_loses_no_value_of_the_later_one()
+    {
+        await StoreAsync<List<V1.Item>>([new(1)]);
+        await (await _cluster.StartAsync(2)).ReplaceAsync<List<V2.Item>>("value", _ => [new(2, "urgent")]);
+
+        VersionedStorage.Silo fix = await _cluster.StartAsync(3);
+
+        AssertHas(
+            await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                fix.ReplaceAsync<List<V3.Item>>("value", items => [items[0] with { Count = 3 }])
+            ),
+            "Item.Note"
+        );
+    }
+
+    [Fact]
+    public async Task The_line_for_a_renumbered_member_of_an_enum_permits_no_later_move()
+    {
+        await StoreAsync(V1.Stage.Open);
+        await StartSecondAsync<V2.Stage>(c => c.Replaced("Paid = 1", by: "Paid = 2"));
+
+        AssertHas(await RefusalAsync(silo => silo.WithVersion(3)), "Paid had the number 2, and has 3 now");
+    }
+
+    [Fact]
     public async Task A_type_that_cannot_take_the_stored_values_needs_a_conversion_which_runs_once()
     {
         await StoreAsync(new V1.Price(350, Tax: null, ["a", "a"]));

@@ -71,3 +71,19 @@ public enum Size
 {
     Small,
 }
+
+/// <summary>A fix of the first version.</summary>
+[GenerateSerializer]
+public sealed record Item(int Count = 0)
+{
+    [Id(0)]
+    public bool IsFixed { get; init; }
+}
+
+public enum Stage
+{
+    Open,
+    Reserved,
+    Held,
+    Paid,
+}
