@@ -41,7 +41,8 @@ internal sealed class KeyRingOwner(IServiceProvider services) : IHostedLifecycle
         {
             _conflict =
                 $"The applications '{self}' and '{owner}' have the same data protection keys and the same folder, so each would accept the "
-                + $"other's cookies. Add .SetApplicationName(\"{self}\") to AddLatticeDataProtection. If this application was only renamed, "
+                + $"other's cookies. Add .SetApplicationName(\"{self}\") to AddLatticeDataProtection. If this application was "
+                + "only renamed, "
                 + $"add .SetApplicationName(@\"{folder}\") instead, which keeps its protected data readable.";
             throw new InvalidOperationException(_conflict);
         }
@@ -77,7 +78,9 @@ internal sealed class KeyRingOwner(IServiceProvider services) : IHostedLifecycle
         }
     }
 
-    /// <summary>The chosen name may equal the folder, so only the configuration shows it. ASP.NET Core's default has a class of its own.</summary>
+    /// <summary>
+    /// The chosen name may equal the folder, so only the configuration shows it. ASP.NET Core's default has a class of its own.
+    /// </summary>
     private bool HasChosenName()
     {
         var chosen = new DataProtectionOptions();

@@ -28,6 +28,12 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
             return;
         }
 
+        if (role == RecordRole.Classes)
+        {
+            await client.CompareAndSetAsync(key, Expected.Absent, value);
+            return;
+        }
+
         await SuspendIndexesAsync(key, role);
         await client.PutAsync(key, value, timeToLive);
     }

@@ -125,7 +125,7 @@ internal sealed class PrefixRestore(
             {
                 Interlocked.Increment(ref live);
             }
-            else if (role == RecordRole.QueuePosition)
+            else if (role is RecordRole.QueuePosition or RecordRole.Classes)
             {
                 await target.PutAsync(record.Key, record.Value, timeToLive: null);
             }
@@ -138,7 +138,8 @@ internal sealed class PrefixRestore(
     }
 
     private static bool IsData(ScannedRecord found) =>
-        ApplicationRecords.RoleOf(found.Key.Span, found.Record.Value.Span) is not (RecordRole.Live or RecordRole.QueuePosition);
+        ApplicationRecords.RoleOf(found.Key.Span, found.Record.Value.Span)
+            is not (RecordRole.Live or RecordRole.QueuePosition or RecordRole.Classes);
 
     private static bool IsAlike(TimeSpan? timeToLive, TimeSpan? other) =>
         timeToLive == other || (timeToLive - other)?.Duration() <= ExpiryTolerance;

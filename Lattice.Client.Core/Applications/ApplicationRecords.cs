@@ -11,6 +11,11 @@ internal enum RecordRole
     /// <summary>Such as membership, layout or the status of an index. It describes the present silos, so it is never put back.</summary>
     Live,
 
+    /// <summary>
+    /// The versions of an application's classes. They are put back only into a cluster that has none, and so knows no later ones.
+    /// </summary>
+    Classes,
+
     /// <summary>A counter of a stream queue, see <see cref="QueuePositions"/>.</summary>
     QueuePosition,
 }
@@ -24,7 +29,8 @@ internal static class ApplicationRecords
         ProviderRecords.KindOf(key, value) switch
         {
             RecordKind.Membership or RecordKind.Directory or RecordKind.IndexStatus => RecordRole.Live,
-            RecordKind.Layout or RecordKind.Classes or RecordKind.Silo or RecordKind.QueueGate => RecordRole.Live,
+            RecordKind.Layout or RecordKind.Silo or RecordKind.QueueGate => RecordRole.Live,
+            RecordKind.Classes => RecordRole.Classes,
             RecordKind.State or RecordKind.Subscriptions or RecordKind.IndexEntry => RecordRole.Indexed,
             RecordKind.QueuePosition => RecordRole.QueuePosition,
             _ => RecordRole.Other,

@@ -23,7 +23,9 @@ internal sealed record SiloAnnouncement(int Format, string Application, QueuePla
     /// <summary>What the silo has noticed about its classes that may cost data. Only the announcement for its states has any.</summary>
     public string[]? Warnings { get; init; }
 
-    /// <summary>Whether the silo reads a stream provider's queues in turn with other sets of silos. One of version 0.6.0 does not.</summary>
+    /// <summary>
+    /// Whether the silo reads a stream provider's queues in turn with other sets of silos. One of version 0.6.0 does not.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesQueues { get; init; }
 

@@ -9,7 +9,9 @@ namespace Orleans.Hosting;
 /// <summary>Lets a new version of an application continue with the data of the former ones.</summary>
 public static class LatticeDeploymentExtensions
 {
-    /// <summary>Declares what the changes of a stored class or enum mean. A silo that needs such a line prints it, and does not start.</summary>
+    /// <summary>
+    /// Declares what the changes of a stored class or enum mean. A silo that needs such a line prints it, and does not start.
+    /// </summary>
     /// <typeparam name="T">The class or enum. Derived classes inherit all declarations except <c>ConvertFrom</c>.</typeparam>
     /// <param name="silo">The silo.</param>
     /// <param name="configure">Makes the declarations.</param>

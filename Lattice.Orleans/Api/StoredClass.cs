@@ -74,7 +74,8 @@ public sealed class StoredClass<T>
         )
         {
             throw new ArgumentException(
-                $"{typeof(T)} is an enum, a collection or abstract, and cannot have this conversion. Convert the member that has it, or each "
+                $"{typeof(T)} is an enum, a collection or abstract, and cannot have this conversion. Convert the member that has "
+                    + "it, or each "
                     + "derived class.",
                 nameof(convert)
             );

@@ -40,7 +40,9 @@ internal sealed class ClassMerge
 
     public ClassLayout Result => ClassLayout.None with { Classes = [.. _records] };
 
-    /// <summary>Returns the classes of the layout that this silo has too. An earlier run may have stored them where any class can stand.</summary>
+    /// <summary>
+    /// Returns the classes of the layout that this silo has too. An earlier run may have stored them where any class can stand.
+    /// </summary>
     public IEnumerable<Type> FindStoredTypes() =>
         _records.SelectMany(record => record.Names).Select(Resolve).OfType<OwnClass>().Select(own => own.Shape!.Type);
 

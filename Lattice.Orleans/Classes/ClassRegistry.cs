@@ -195,7 +195,9 @@ internal sealed class ClassRegistry : IDisposable
         return (record, ClassLayout.Decode(bytes));
     }
 
-    /// <summary>Returns what the application has to declare. The classes that need nothing are added to <paramref name="fitting"/>.</summary>
+    /// <summary>
+    /// Returns what the application has to declare. The classes that need nothing are added to <paramref name="fitting"/>.
+    /// </summary>
     private List<string> AddAll(ClassMerge merge, Type[] added, List<Type> fitting)
     {
         StoredKind[] kinds = Array.FindAll(_kinds.Value, kind => !OrleansData.Includes(kind.Declared));

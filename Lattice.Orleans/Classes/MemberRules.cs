@@ -70,7 +70,8 @@ internal sealed class MemberRules(OwnClass own, ClassRecord record, OwnClasses c
         {
             return
             [
-                $"Stored objects of the class {own} may have passed a conversion that this version lacks. Keep all its calls of Convert and ConvertFrom, and add new ones after them.",
+                $"Stored objects of the class {own} may have passed a conversion that this version lacks. Keep all its calls of "
+                    + "Convert and ConvertFrom, and add new ones after them.",
             ];
         }
 

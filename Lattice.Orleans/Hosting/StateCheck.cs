@@ -39,6 +39,7 @@ internal sealed class StateCheck(IServiceProvider services, CancellationToken ca
         {
             (IClassHistory history, List<string> conflicts) = await registry.InspectAsync(cancellation).ConfigureAwait(false);
             conflicts.ForEach(_report.AddConflict);
+            await CheckOwnerAsync(registry).ConfigureAwait(false);
             foreach (string folder in FoldersWithValues)
             {
                 await CheckAsync(registry, folder, history).ConfigureAwait(false);
@@ -49,6 +50,16 @@ internal sealed class StateCheck(IServiceProvider services, CancellationToken ca
     }
 
     private static ValueReader ReaderOf<T>(StateFormat format) => format.FindUnread<T>;
+
+    private async Task CheckOwnerAsync(ClassRegistry registry)
+    {
+        ILatticeClient lattice = await services.GetRequiredService<ProviderClients>().GetAsync(registry.Options).ConfigureAwait(false);
+        Layout layout = await new LayoutRecords(lattice, _service).ReadAsync(cancellation).ConfigureAwait(false);
+        if (services.GetRequiredService<ServiceOwner>().FindConflict(layout) is { } conflict)
+        {
+            _report.AddConflict(conflict);
+        }
+    }
 
     private async Task CheckAsync(ClassRegistry registry, string folder, IClassHistory history)
     {

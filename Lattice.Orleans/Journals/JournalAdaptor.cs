@@ -115,7 +115,9 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         }
     }
 
-    /// <summary>Orleans repeats a write until its queue is empty. It takes out only events that are stored, or whose condition fails.</summary>
+    /// <summary>
+    /// Orleans repeats a write until its queue is empty. It takes out only events that are stored, or whose condition fails.
+    /// </summary>
     private void DropQueuedEvents()
     {
         foreach (SubmissionEntry<TEvent> queued in GetCurrentBatchOfUpdates())
@@ -165,7 +167,9 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         return head.Version;
     }
 
-    /// <summary>Rejects an event before it is queued. Its write would fail together with the other events, and end the activation.</summary>
+    /// <summary>
+    /// Rejects an event before it is queued. Its write would fail together with the other events, and end the activation.
+    /// </summary>
     private TEvent Storable(TEvent next)
     {
         _callers.ThrowIfFailed();

@@ -83,7 +83,8 @@ internal sealed class UndeclaredChangeException(string message) : InvalidOperati
             string.Concat(changes.Select(next => MayBeRenamed(next) ? Renamed(next) : Replaced(next)))
         );
         return $"In {type}, {members}. If that is one member with a new name, add this line, and it keeps its values: {same} "
-            + $"If they are different members, add this one: {different} Add Renamed for any member that has both a new name and a new place.";
+            + $"If they are different members, add this one: {different} Add Renamed for any member that has both a new name and "
+            + "a new place.";
 
         bool MayBeRenamed(NameChange change) => !hasMoved(change.Former) && !hasMoved(change.Later);
     }

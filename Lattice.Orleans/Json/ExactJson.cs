@@ -128,7 +128,9 @@ internal sealed class ExactJson(TypeShapes shapes, Func<object, object, bool> ar
         return (state, OnlyStateOf(keeping.States));
     }
 
-    /// <summary>Copies a state by writing and reading it, if it was read with values of other versions. Orleans' copy would lack them.</summary>
+    /// <summary>
+    /// Copies a state by writing and reading it, if it was read with values of other versions. Orleans' copy would lack them.
+    /// </summary>
     public bool TryCopyKeeping<T>(T state, out T copy)
     {
         copy = default!;
@@ -150,7 +152,9 @@ internal sealed class ExactJson(TypeShapes shapes, Func<object, object, bool> ar
     /// <summary>One of several states cannot be replaced by another object, so it is always found by its root.</summary>
     private static StateObjects? OnlyStateOf(StateScopes states) => states.All is [{ KeepsAny: true } only] ? only : null;
 
-    /// <summary>The application may have replaced the state by a copy. Orleans' transactions replace it by one that was read anew.</summary>
+    /// <summary>
+    /// The application may have replaced the state by a copy. Orleans' transactions replace it by one that was read anew.
+    /// </summary>
     private static StateObjects? PredecessorOf(StateObjects now, StateObjects? before)
     {
         StateObjects? read = null;

@@ -16,7 +16,9 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
     /// <summary>By path, the objects that keep other members than those with which they were read.</summary>
     public Dictionary<string, KeptMembers?> Placements { get; } = [];
 
-    /// <exception cref="InvalidOperationException">The value of a newer member would be lost, or could only be placed by a guess.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The value of a newer member would be lost, or could only be placed by a guess.
+    /// </exception>
     public void Place(StateObjects before, StateObjects now)
     {
         MatchSameObjects(before, now);
@@ -131,7 +133,9 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
         return areAlike ? [.. pairs, .. byPath.Values.Zip(moved)] : pairs;
     }
 
-    /// <summary>An object that is gone was deleted, unless a new one of its class, or of one with the same base class, may have taken its place.</summary>
+    /// <summary>
+    /// An object that is gone was deleted, unless a new one of its class, or of one with the same base class, may have taken its place.
+    /// </summary>
     private void RequireNoChangedCopy()
     {
         ILookup<object, ObjectShape> added = _new.Select(next => next.Shape).Distinct().ToLookup(object (shape) => shape.FamilyKeeps);
@@ -156,7 +160,8 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
 
     private static InvalidOperationException Ambiguous(Type type, string member) =>
         new(
-            $"A later version of the application has stored a value for {type}.{member}, which this version lacks. This write no longer has "
+            $"A later version of the application has stored a value for {type}.{member}, which this version lacks. This write no "
+                + "longer has "
                 + $"that {type.Name}, but one that may be its copy, so it is unknown where the value belongs. Nothing was written. Run "
                 + "the later version, or change the object in place. To give these values up, add this line: "
                 + DeclaredChanges.Line(type, $".Removed(\"{member}\")")

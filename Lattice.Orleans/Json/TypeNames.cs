@@ -45,7 +45,9 @@ internal sealed partial class TypeNames(ISerializationBinder binder, TypeConvert
         return type.IsGenericType ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(InCode))}>" : name;
     }
 
-    /// <summary>Returns the <see cref="ClassChanges.Generation"/> with which a stored name begins, as in <c>2:Shop.Cart, Shop</c>.</summary>
+    /// <summary>
+    /// Returns the <see cref="ClassChanges.Generation"/> with which a stored name begins, as in <c>2:Shop.Cart, Shop</c>.
+    /// </summary>
     public static int GenerationOf(string? name) =>
         name is [>= '1' and <= '9', ..] && int.TryParse(name.AsSpan(0, Math.Max(0, name.IndexOf(':'))), out int generation)
             ? generation

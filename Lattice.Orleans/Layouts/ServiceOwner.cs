@@ -43,16 +43,25 @@ internal sealed class ServiceOwner(IOptions<ClusterOptions> cluster, IEnumerable
         Layout stored = await new LayoutRecords(lattice, Service)
             .UpdateAsync(layout => layout.Owner is null ? layout with { Owner = _self.ToString() } : layout, cancellation)
             .ConfigureAwait(false);
-        var owner = ApplicationName.Parse(stored.Owner!);
-        if (owner != _self && !declared.Contains(owner))
+        if (FindConflict(stored) is { } conflict)
         {
-            throw new OrleansConfigurationException(
-                $"The data with the default ServiceId '{Service}' belongs to {owner}, and this is {_self}. Nothing was read or changed. "
-                    + "If this is another application, give it data of its own: "
-                    + $"silo.Configure<ClusterOptions>(o => o.ServiceId = \"{_self.Program}\"); "
-                    + "If it is the same one with another name or ClusterId, this line keeps its data: "
-                    + $"silo.UseLatticeDataOf(\"{owner.Program}\", clusterId: \"{owner.Cluster}\");"
-            );
+            throw new OrleansConfigurationException(conflict);
         }
+    }
+
+    /// <summary>Returns why this application must not use the data; null if it may.</summary>
+    public string? FindConflict(Layout stored)
+    {
+        ApplicationName owner = stored.Owner is null ? _self : ApplicationName.Parse(stored.Owner);
+        if (owner == _self || declared.Contains(owner))
+        {
+            return null;
+        }
+
+        return $"The data with the default ServiceId '{Service}' belongs to {owner}, and this is {_self}. Nothing was changed. "
+            + "If this is another application, give it data of its own: "
+            + $"silo.Configure<ClusterOptions>(o => o.ServiceId = \"{_self.Program}\"); "
+            + "If it is the same one with another name or ClusterId, this line keeps its data: "
+            + $"silo.UseLatticeDataOf(\"{owner.Program}\", clusterId: \"{owner.Cluster}\");";
     }
 }

@@ -165,7 +165,8 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             _warnings.Add(
                 $"read of {member}",
                 $"A stored state has a value for {member}, but its class has no such member, so {_format.Name} drops the value. That is "
-                    + "right if the member was removed. If it is new or was renamed, stop this version. The default serializer keeps such values"
+                    + "right if the member was removed. If it is new or was renamed, stop this version. The default serializer "
+                    + "keeps such values"
             );
         }
 

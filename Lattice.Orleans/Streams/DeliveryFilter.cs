@@ -36,7 +36,9 @@ internal sealed class DeliveryFilter(IServiceProvider services) : IOutgoingGrain
         read.Recipients is null
         || Array.Exists(read.Recipients, name => SubscriberNames.IsAnyClass(name) || SubscriberNames.ClassOf(name) == type);
 
-    /// <summary>The handshake asks where to begin. Streams that cannot be rewound need none, and it would activate the grain in this set.</summary>
+    /// <summary>
+    /// The handshake asks where to begin. Streams that cannot be rewound need none, and it would activate the grain in this set.
+    /// </summary>
     private static Task ShakeHandsAsync(IOutgoingGrainCallContext context, QueueAgent agent) =>
         !agent.View.Place.IsAloneIn(agent.Layout.Current) || IsMissing(context.TargetId, agent.View)
             ? SkipAsync(context)
@@ -126,7 +128,9 @@ internal sealed class DeliveryFilter(IServiceProvider services) : IOutgoingGrain
         bool IsForSet(ReadEvent read) => read.Recipients?.Contains(view.Place.Own) == true;
     }
 
-    /// <summary>An earlier set has given the event to the grain. An activation in this set needs it too, but no new one is made for it.</summary>
+    /// <summary>
+    /// An earlier set has given the event to the grain. An activation in this set needs it too, but no new one is made for it.
+    /// </summary>
     private async Task<bool> IsActiveAsync(IOutgoingGrainCallContext context)
     {
         if (context.TargetId.IsClient())

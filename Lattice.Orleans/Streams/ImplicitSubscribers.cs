@@ -93,7 +93,9 @@ internal sealed partial class ImplicitSubscribers(
         }
     }
 
-    /// <summary>A later set replaces nothing. If its class has another pattern in the layout, the first set keeps events for a variant.</summary>
+    /// <summary>
+    /// A later set replaces nothing. If its class has another pattern in the layout, the first set keeps events for a variant.
+    /// </summary>
     private static Subscriber[] AddTo(Subscriber[] recorded, Subscriber[] running)
     {
         Subscriber[] added =

@@ -183,7 +183,8 @@ internal sealed partial class QueueChanges(QueueLayout layout, bool isFixed, ILo
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The stream provider '{Provider}' changes to {Plan} only when one set of silos runs, and it has given all their events to "
+        Message = "The stream provider '{Provider}' changes to {Plan} only when one set of silos runs, and it has given all their "
+            + "events to "
             + "these subscribers: {Subscribers}. For a class that was removed or renamed, run 'lattice applications forget-subscriber'"
     )]
     private partial void LogWaiting(string provider, QueuePlan plan, string subscribers);

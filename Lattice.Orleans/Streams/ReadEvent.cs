@@ -15,7 +15,9 @@ internal sealed record ReadEvent(long Number, long Token, ulong Revision, int By
 
     public StreamId Stream { get; init; }
 
-    /// <summary>The <see cref="SubscriberNames"/> of those that get it, because all others have it already; null: all subscribers.</summary>
+    /// <summary>
+    /// The <see cref="SubscriberNames"/> of those that get it, because all others have it already; null: all subscribers.
+    /// </summary>
     public string[]? Recipients { get; init; }
 
     /// <summary>Why its last delivery has failed; null: unknown.</summary>

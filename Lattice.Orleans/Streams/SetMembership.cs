@@ -27,7 +27,9 @@ internal sealed partial class SetMembership(QueueLayout layout, string cluster, 
         return OthersAmong(await new LayoutRecords(lattice, layout.Service).ReadSilosAsync(cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Adds this set, and removes those that have ended. This silo has to be announced, or another set would remove it again.</summary>
+    /// <summary>
+    /// Adds this set, and removes those that have ended. This silo has to be announced, or another set would remove it again.
+    /// </summary>
     public async Task UpdateAsync(CancellationToken cancellation)
     {
         string[] listed = layout.Current.Clusters;
@@ -54,7 +56,9 @@ internal sealed partial class SetMembership(QueueLayout layout, string cluster, 
         }
     }
 
-    /// <summary>Waits until the announcements of a set of version 0.6.0 have expired. One that is renewed shows that the set runs.</summary>
+    /// <summary>
+    /// Waits until the announcements of a set of version 0.6.0 have expired. One that is renewed shows that the set runs.
+    /// </summary>
     /// <returns>The announcements that remain.</returns>
     /// <exception cref="OrleansConfigurationException">Such a set runs.</exception>
     public async Task<AnnouncedSilo[]> RequireSharingAsync(AnnouncedSilo[] first, CancellationToken cancellation)
@@ -69,7 +73,8 @@ internal sealed partial class SetMembership(QueueLayout layout, string cluster, 
             if (isRenewed || layout.Time.GetElapsedTime(began) > 1.5 * SiloAnnouncement.TimeToLive)
             {
                 throw new OrleansConfigurationException(
-                    $"Silos with the ClusterId '{some.Cluster}' read the stream provider '{layout.Provider}' with Lattice 0.6.0. They cannot "
+                    $"Silos with the ClusterId '{some.Cluster}' read the stream provider '{layout.Provider}' with Lattice 0.6.0. "
+                        + "They cannot "
                         + $"share it with the ClusterId '{cluster}', so subscribers would lose events. Deploy this version once with the "
                         + $"ClusterId '{some.Cluster}', silo by silo, or stop those silos first."
                 );
@@ -115,7 +120,8 @@ internal sealed partial class SetMembership(QueueLayout layout, string cluster, 
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Silos with the ClusterId '{Cluster}' run Lattice 0.6.0, and delete the events of the stream provider '{Provider}' before "
+        Message = "Silos with the ClusterId '{Cluster}' run Lattice 0.6.0, and delete the events of the stream provider "
+            + "'{Provider}' before "
             + "this set of silos has them. Stop one of the sets"
     )]
     private partial void LogUnsharing(string cluster, string provider);

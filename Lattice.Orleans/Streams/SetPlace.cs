@@ -2,7 +2,9 @@ using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Streams;
 
-/// <summary>The place of this silo's set among those that read the queues, at one moment. The sets have their names as subscribers.</summary>
+/// <summary>
+/// The place of this silo's set among those that read the queues, at one moment. The sets have their names as subscribers.
+/// </summary>
 internal sealed class SetPlace
 {
     private readonly string[] _all;

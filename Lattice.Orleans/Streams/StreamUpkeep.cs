@@ -125,7 +125,9 @@ internal sealed class StreamUpkeep : Upkeep
         }
     }
 
-    /// <summary>The first set keeps events only for the classes in the layout. Orleans knows those of this silo from this stage on.</summary>
+    /// <summary>
+    /// The first set keeps events only for the classes in the layout. Orleans knows those of this silo from this stage on.
+    /// </summary>
     private async Task IntroduceClassesAsync(CancellationToken cancellation)
     {
         if (Layout.Current.IsShared && await AddClassesAsync(cancellation).ConfigureAwait(false))

@@ -34,7 +34,9 @@ internal sealed partial class SubscriberCursors(StreamQueue queue, SubscriberVie
     /// <summary>Whether a subscriber that can catch up lacks events that this reader has passed.</summary>
     public bool NeedsRestart { get; private set; }
 
-    /// <summary>A later set without a cursor lacks nothing so far: the first set stores one before it passes an event for that set.</summary>
+    /// <summary>
+    /// A later set without a cursor lacks nothing so far: the first set stores one before it passes an event for that set.
+    /// </summary>
     public async Task<LatticeRecord?> ReadPositionAsync(ILatticeClient lattice)
     {
         LatticeRecord? position = await lattice.GetAsync(Position).ConfigureAwait(false);
@@ -68,7 +70,9 @@ internal sealed partial class SubscriberCursors(StreamQueue queue, SubscriberVie
         );
     }
 
-    /// <summary>Returns the number up to which the earlier sets have delivered the events. So the last set is the one that deletes them.</summary>
+    /// <summary>
+    /// Returns the number up to which the earlier sets have delivered the events. So the last set is the one that deletes them.
+    /// </summary>
     public long LimitTo(long end) => view.Place.Earlier.Skip(1).Select(set => _stored.GetValueOrDefault(set, end)).Append(end).Min();
 
     /// <summary>Returns the number after which the reader has to begin.</summary>

@@ -32,7 +32,8 @@ internal sealed class SubscriptionState(object grain)
 
     private static NotSupportedException Unknown(string part) =>
         new(
-            $"Lattice cannot find {part} in the subscriptions of this version of Orleans, so two sets of silos cannot share streams. Stop one of the sets, or update Lattice."
+            $"Lattice cannot find {part} in the subscriptions of this version of Orleans, so two sets of silos cannot share "
+                + "streams. Stop one of the sets, or update Lattice."
         );
 
     private IStorage FindStorage() =>

@@ -55,6 +55,21 @@ public sealed class PrefixRestoreTests
     }
 
     [Theory]
+    [InlineData(null, "old")]
+    [InlineData("present", "present")]
+    public async Task The_versions_of_classes_are_put_back_only_into_a_cluster_without_any(string? present, string expected)
+    {
+        const string Key = "shop/layout/classes";
+        const string Trailer = "\n1+0 0123456789abcdef";
+        await PutAsync(_backup, "old" + Trailer, Key);
+        await PutAsync(_cluster, present + Trailer, present is null ? [] : [Key]);
+
+        await RestoreAsync(isExact: true);
+
+        Assert.Equal(expected + Trailer, await TextAsync(Key));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Indexes_are_suspended_by_their_first_state_and_lose_their_progress_afterwards(bool isKilled)

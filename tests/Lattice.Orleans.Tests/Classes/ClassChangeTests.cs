@@ -1,5 +1,6 @@
 using Lattice.Orleans.Classes;
 using Lattice.Orleans.Tests.Layouts;
+using Orleans.Configuration;
 using V1 = Lattice.Orleans.Tests.Classes.Version1;
 using V2 = Lattice.Orleans.Tests.Classes.Version2;
 using V3 = Lattice.Orleans.Tests.Classes.Version3;
@@ -283,6 +284,8 @@ public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
         Assert.StartsWith("Exact: 1. Incomplete: 1. Unreadable: 1. Unchecked: 1. Conflicts: 0.", $"{fourth}", StringComparison.Ordinal);
         Assert.Matches("ada has values for .*Profile.IsBlocked.*\n.*bob cannot be read.*Points", $"{fourth}");
         Assert.Equal((1, false), (undeclared.Conflicts, undeclared.IsExact));
+        IServiceProvider other = _cluster.Build(silo => silo.WithVersion(2).Configure<ClusterOptions>(o => o.ClusterId = "other")).Services;
+        Assert.Contains("UseLatticeDataOf", $"{await other.CheckLatticeStatesAsync()}", StringComparison.Ordinal);
         Assert.Equal(before, await ListAsync());
 
         async Task<string[]> ListAsync() =>

@@ -30,7 +30,9 @@ internal sealed class AlarmGrain(ConcurrentQueue<Tick> ticks, ILocalSiloDetails 
     }
 }
 
-/// <summary>Reminders while two sets of silos run. Orleans' own reading of the table, every five minutes, comes too late for these.</summary>
+/// <summary>
+/// Reminders while two sets of silos run. Orleans' own reading of the table, every five minutes, comes too late for these.
+/// </summary>
 [Full(Part.Applications)]
 public sealed class SiloSetReminderTests
 {

@@ -1,12 +1,13 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Storage;
 using Lattice.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Orleans.Connections;
+namespace Lattice.Orleans.Hosting;
 
 /// <summary>
 /// Ends the start of a silo that may not read its reminders. Orleans would repeat that read forever, and let each call that registers a
