@@ -157,6 +157,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     [Fact]
+    [Full(Part.Applications)]
     public async Task A_later_set_gets_an_event_in_its_place_although_the_first_set_has_failed_to_deliver_it()
     {
         (Owner blue, Owner green) = await OpenTwoSetsAsync();
@@ -174,6 +175,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     [Fact]
+    [Full(Part.Applications)]
     public async Task An_event_that_fails_in_a_later_set_is_a_dead_letter_at_once()
     {
         (Owner blue, Owner green) = await OpenTwoSetsAsync();
@@ -190,6 +192,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     [Theory]
     [InlineData("blue", 1)]
     [InlineData("green", 0)]
+    [Full(Part.Applications)]
     public async Task An_event_that_one_set_cannot_read_reaches_the_other_and_waits_only_if_a_class_lacks_it(string unable, int deadLetters)
     {
         (Owner blue, Owner green) = await OpenTwoSetsAsync(unable);
@@ -331,6 +334,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     [Fact]
+    [Full(Part.Applications)]
     public async Task Undelivered_events_do_not_expire_by_default()
     {
         await PublishAsync(Open(), 1);
@@ -339,6 +343,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     [Fact]
+    [Full(Part.Applications)]
     public async Task The_default_expiry_of_former_versions_is_removed_every_hour_and_another_one_stays()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);

@@ -8,6 +8,7 @@ using V3 = Lattice.Orleans.Tests.Classes.Version3;
 namespace Lattice.Orleans.Tests.Classes;
 
 /// <summary>A new version starts only if each stored value has a place in it.</summary>
+[Full(Part.Applications)]
 public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
 {
     private const string Configure = "silo.ConfigureLatticeClass<Lattice.Orleans.Tests.Classes.";

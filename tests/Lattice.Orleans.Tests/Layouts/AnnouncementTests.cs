@@ -9,6 +9,7 @@ using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Layouts;
 
+[Full(Part.Applications)]
 public sealed class AnnouncementTests
 {
     private const string Service = "announced";

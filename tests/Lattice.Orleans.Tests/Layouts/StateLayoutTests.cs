@@ -99,6 +99,7 @@ public sealed class StateLayoutTests
     [Theory]
     [InlineData("default")]
     [InlineData("dev")]
+    [Full(Part.Applications)]
     public async Task A_second_application_with_a_default_service_id_starts_only_with_the_line_that_it_prints(string service)
     {
         await RunAsync("production", _ => { });
