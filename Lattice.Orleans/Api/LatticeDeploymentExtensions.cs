@@ -1,7 +1,8 @@
 using Lattice.Orleans;
+using Lattice.Orleans.Classes;
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Hosting;
 using Lattice.Orleans.Json;
-using Lattice.Orleans.Layouts;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Hosting;
@@ -50,7 +51,7 @@ public static class LatticeDeploymentExtensions
     /// <returns>The records that the classes cannot read exactly.</returns>
     /// <exception cref="InvalidOperationException">The services have no such provider.</exception>
     public static Task<StateReport> CheckLatticeStatesAsync(this IServiceProvider services, CancellationToken cancellation = default) =>
-        services.GetService<ExactJson>() is null
-            ? throw new InvalidOperationException("These are not the services of a silo that stores states in Lattice.")
+        services.GetService<ClassRegistries>()?.OfSilo() is null or []
+            ? throw new InvalidOperationException("These are not the services of a silo that stores states or events in Lattice.")
             : new StateCheck(services, cancellation).RunAsync();
 }

@@ -6,7 +6,6 @@ using Lattice.Orleans.Hosting;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Journals;
 using Lattice.Orleans.Json;
-using Lattice.Orleans.Layouts;
 using Lattice.Orleans.Membership;
 using Lattice.Orleans.Reminders;
 using Lattice.Orleans.Serializers;
@@ -209,15 +208,20 @@ public static class LatticeSiloBuilderExtensions
         return true;
     }
 
+    internal static void AddClassRegistries(this IServiceCollection services)
+    {
+        services.TryAddSingleton(provided => new DefaultSerializer(provided, services));
+        services.TryAddSingleton(provided => provided.GetRequiredService<DefaultSerializer>().Exact);
+        services.TryAddSingleton(provided => new OwnClasses(provided.GetRequiredService<ExactJson>().Shapes));
+        services.TryAddSingleton<ClassRegistries>();
+    }
+
     private static void AddSerializer<TOptions>(this IServiceCollection services)
         where TOptions : class, IStorageProviderSerializerOptions
     {
         services.AddTransient<IPostConfigureOptions<TOptions>, DefaultStorageProviderSerializerOptionsConfigurator<TOptions>>();
-        services.TryAddSingleton(provided => new DefaultSerializer(provided, services));
-        services.TryAddSingleton(provided => provided.GetRequiredService<DefaultSerializer>().Exact);
-        services.TryAddSingleton(provided => new OwnClasses(provided.GetRequiredService<ExactJson>().Shapes));
+        services.AddClassRegistries();
         services.TryAddSingleton(provided => new StoredKinds(provided).FindAll());
-        services.TryAddSingleton<ClassRegistries>();
         services.AddKeepingCopier();
     }
 

@@ -27,6 +27,7 @@ public static class LatticeStreamExtensions
     )
     {
         silo.Services.AddProviderOptions(name, $"The stream provider '{name}'", configure);
+        silo.Services.AddClassRegistries();
         var streams = new SiloPersistentStreamConfigurator(name, change => change(silo.Services), LatticeStreamAdapter.Create);
         configureStreams?.Invoke(streams);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => new OutboxRelayStop(name, services));
@@ -50,6 +51,7 @@ public static class LatticeStreamExtensions
     public static IClientBuilder AddLatticeStreams(this IClientBuilder client, string name, Action<LatticeStreamOptions>? configure = null)
     {
         client.Services.AddProviderOptions(name, $"The stream provider '{name}'", configure);
+        client.Services.AddClassRegistries();
         _ = new ClusterClientPersistentStreamConfigurator(name, client, LatticeStreamAdapter.Create);
         return client;
     }

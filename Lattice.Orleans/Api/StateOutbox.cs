@@ -1,3 +1,4 @@
+using Lattice.Orleans.Classes;
 using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -44,7 +45,7 @@ public sealed class StateOutbox<TState>
     /// <summary>Adds an event.</summary>
     /// <param name="stream">A stream of a provider from <c>AddLatticeStreams</c>.</param>
     /// <param name="item">The event. It is serialized now.</param>
-    public void Publish<TEvent>(IAsyncStream<TEvent> stream, TEvent item) => AddOrReject(() => _items.Add(EventOf(stream, item)));
+    public void Publish<TEvent>(IAsyncStream<TEvent> stream, TEvent item) => AddOrReject(() => AddEvent(stream, item));
 
     /// <summary>Adds a reminder of the grain, or replaces it. Needs <c>UseLatticeReminderService</c>.</summary>
     /// <param name="name">Name of the reminder.</param>
@@ -66,12 +67,14 @@ public sealed class StateOutbox<TState>
         }
     }
 
-    private PublishedEvent EventOf<TEvent>(IAsyncStream<TEvent> stream, TEvent item)
+    private void AddEvent<TEvent>(IAsyncStream<TEvent> stream, TEvent item)
     {
         ArgumentNullException.ThrowIfNull(stream);
         Dictionary<string, object>? context = RequestContextExtensions.Export(_grain.ActivationServices.GetRequiredService<DeepCopier>());
-        ReadOnlyMemory<byte> value = _items.StreamsOf(stream.ProviderName).Encode(stream.StreamId, [item], context);
-        return new PublishedEvent(stream.ProviderName, stream.StreamId, value);
+        (ReadOnlyMemory<byte> value, IReadOnlyCollection<OwnClass> classes) = _items
+            .StreamsOf(stream.ProviderName)
+            .Encode(stream.StreamId, [item], context);
+        _items.Add(new PublishedEvent(stream.ProviderName, stream.StreamId, value), classes);
     }
 
     private ReminderEntry ReminderOf(string name, TimeSpan dueTime, TimeSpan period)

@@ -40,11 +40,8 @@ internal sealed class ClassMerge
 
     public ClassLayout Result => ClassLayout.None with { Classes = [.. _records] };
 
-    /// <summary>
-    /// Returns the classes of the layout that this silo has too. An earlier run may have stored them where any class can stand.
-    /// </summary>
-    public IEnumerable<Type> FindStoredTypes() =>
-        _records.SelectMany(record => record.Names).Select(Resolve).OfType<OwnClass>().Select(own => own.Shape!.Type);
+    /// <summary>Returns the classes of the layout that this process has too.</summary>
+    public IEnumerable<OwnClass> FindOwnClasses() => _records.SelectMany(record => record.Names).Select(Resolve).OfType<OwnClass>();
 
     public ClassRecord? Find(OwnClass own) => _byName.TryGetValue(own.Name, out int index) ? _records[index] : null;
 
@@ -56,8 +53,7 @@ internal sealed class ClassMerge
         ClassRecord? stored = Find(own);
         ClassRecord record = (stored ?? new ClassRecord([own.Name], [], [], [])).With(own.Changes);
         int known = Array.FindIndex(record.Versions, own.Version.IsSameAs);
-        var rules = new MemberRules(own, record, _own, new TypeRules(_own, Continue));
-        string[] conflicts = isInUse ? [] : [.. rules.CheckDeclarations(), .. known < 0 ? rules.CheckChanges() : []];
+        string[] conflicts = isInUse ? [] : [.. Check(own, record, isKnown: known >= 0)];
         if (conflicts is not [])
         {
             return conflicts;
@@ -68,7 +64,26 @@ internal sealed class ClassMerge
         return [];
     }
 
-    private OwnClass? Resolve(string name) => !name.Contains('/') && _own.Shapes.Names.Resolve(name) is { } type ? _own.Of(type) : null;
+    private IEnumerable<string> Check(OwnClass own, ClassRecord record, bool isKnown)
+    {
+        if (own.Event is not null)
+        {
+            return isKnown ? [] : new EventRules(own, record, _own.Shapes.Names).CheckChanges();
+        }
+
+        var rules = new MemberRules(own, record, _own, new TypeRules(_own, Continue));
+        return [.. rules.CheckDeclarations(), .. isKnown ? [] : rules.CheckChanges()];
+    }
+
+    private OwnClass? Resolve(string name)
+    {
+        if (name.Contains('/'))
+        {
+            return _own.Events.Resolve(name);
+        }
+
+        return _own.Shapes.Names.Resolve(name) is { } type ? _own.Of(type) : null;
+    }
 
     private ClassRecord WithVersion(ClassRecord record, OwnClass own) =>
         record with

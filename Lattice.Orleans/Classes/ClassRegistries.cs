@@ -1,10 +1,24 @@
+using Lattice.Orleans.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+
 namespace Lattice.Orleans.Classes;
 
-/// <summary>Has one <see cref="ClassRegistry"/> for each cluster in which the silo's providers store states.</summary>
+/// <summary>Has one <see cref="ClassRegistry"/> for each cluster in which the providers store states or events.</summary>
 internal sealed class ClassRegistries(IServiceProvider services) : IDisposable
 {
     private readonly List<ClassRegistry> _all = [];
     private readonly Lock _gate = new();
+
+    /// <summary>Returns those of a silo's providers.</summary>
+    public ClassRegistry[] OfSilo() =>
+        [
+            .. services
+                .GetServices<DataProvider>()
+                .Where(provider => provider.Options is IStorageProviderSerializerOptions or LatticeStreamOptions)
+                .Select(provider => Of(provider.Options))
+                .Distinct(),
+        ];
 
     public ClassRegistry Of(LatticeProviderOptions options)
     {

@@ -4,14 +4,15 @@ using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
-using Lattice.Orleans.Layouts;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Lattice.Orleans.Classes;
 
 /// <summary>
-/// Keeps this silo's copy of the <see cref="ClassLayout"/> in one cluster. A class is in the stored layout before the silo writes an object
-/// of it. So a silo that meets an unknown member finds it by reading the layout again.
+/// Keeps this process's copy of the <see cref="ClassLayout"/> in one cluster. A class is in the stored layout before the process writes an
+/// object of it. So a silo that meets an unknown member finds it by reading the layout again.
 /// </summary>
 internal sealed class ClassRegistry : IDisposable
 {
@@ -21,14 +22,17 @@ internal sealed class ClassRegistry : IDisposable
 
     private readonly OwnClasses _own;
     private readonly ExactJson _json;
-    private readonly ServiceOwner _owner;
+    private readonly string _service;
     private readonly ProviderClients _clients;
     private readonly TimeProvider _time;
-    private readonly Lazy<StoredKind[]> _kinds;
+    private readonly SiloClasses _silo;
     private readonly SemaphoreSlim _turn = new(1);
 
     // The classes that the stored layout has in this silo's version.
-    private readonly ConcurrentDictionary<Type, bool> _registered = new();
+    private readonly ConcurrentDictionary<OwnClass, bool> _registered = new(ReferenceEqualityComparer.Instance);
+
+    // The classes of events that were read, and fit the layout.
+    private readonly ConcurrentDictionary<OwnClass, bool> _fitting = new(ReferenceEqualityComparer.Instance);
 
     // The stored members that the layout lacked after they were met.
     private readonly ConcurrentDictionary<string, bool> _strangers = new(StringComparer.Ordinal);
@@ -39,9 +43,9 @@ internal sealed class ClassRegistry : IDisposable
     public ClassRegistry(LatticeProviderOptions options, IServiceProvider services)
     {
         (_own, _json) = (services.GetRequiredService<OwnClasses>(), services.GetRequiredService<ExactJson>());
-        (_owner, _clients) = (services.GetRequiredService<ServiceOwner>(), services.GetRequiredService<ProviderClients>());
-        (Options, _time) = (options, ProviderClock.Of(services));
-        _kinds = new(() => Array.FindAll(services.GetRequiredService<StoredKind[]>(), kind => kind.IsExact && IsFor(kind.Options)));
+        _service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+        (Options, _clients, _time) = (options, services.GetRequiredService<ProviderClients>(), ProviderClock.Of(services));
+        _silo = new SiloClasses(IsFor, services);
         _known = new KnownClasses(ClassLayout.None, _own, _json, Today);
     }
 
@@ -52,14 +56,12 @@ internal sealed class ClassRegistry : IDisposable
 
     private DateOnly Today => DateOnly.FromDateTime(_time.GetUtcNow().UtcDateTime);
 
-    private string Service => _owner.Service;
-
-    private StateParts Parts => new(RecordKey.Prefix(Service, Folders.StateParts));
+    private StateParts Parts => new(RecordKey.Prefix(_service, Folders.StateParts));
 
     public bool IsFor(LatticeProviderOptions options) => options == Options || options.SharesClusterWith(Options);
 
     /// <summary>Describes the silo's classes, which takes long only the first time.</summary>
-    public void Prepare() => AddAll(Begin(ClassLayout.None), added: [], fitting: []);
+    public void Prepare() => AddOwn(Begin(ClassLayout.None), fitting: []);
 
     /// <exception cref="OrleansConfigurationException">The silo must not use the stored data.</exception>
     public ValueTask RequireLoadedAsync(CancellationToken cancellation) =>
@@ -68,7 +70,43 @@ internal sealed class ClassRegistry : IDisposable
     /// <summary>Call it before objects of some classes are stored.</summary>
     /// <exception cref="InvalidOperationException">One does not fit its former versions.</exception>
     public ValueTask RequireRegisteredAsync(IReadOnlyCollection<TypeShape> classes, CancellationToken cancellation) =>
-        _isLoaded && classes.All(IsRegistered) ? ValueTask.CompletedTask : new(RegisterAsync(classes, cancellation));
+        _isLoaded && classes.All(IsRegistered)
+            ? ValueTask.CompletedTask
+            : new(
+                RegisterAsync(
+                    _own.Within(classes.Select(shape => shape.Type)),
+                    [.. classes.Select(Describe).OfType<OwnClass>()],
+                    cancellation
+                )
+            );
+
+    /// <summary>Call it before events with some <see cref="EventClasses"/> are stored.</summary>
+    /// <exception cref="UndeclaredChangeException">One does not fit its former versions.</exception>
+    public ValueTask RequirePublishableAsync(IReadOnlyCollection<OwnClass> classes, CancellationToken cancellation) =>
+        classes.All(_registered.ContainsKey) ? ValueTask.CompletedTask : new(RegisterAsync(classes, classes, cancellation));
+
+    /// <summary>Call it before such events are delivered. It adds their classes too, because a publisher of version 0.6.0 does not.</summary>
+    /// <exception cref="UndeclaredChangeException">One does not fit its former versions.</exception>
+    public async ValueTask RequireReadableAsync(IReadOnlyCollection<OwnClass> classes, CancellationToken cancellation)
+    {
+        if (classes.All(_fitting.ContainsKey))
+        {
+            return;
+        }
+
+        await InTurnAsync(() => true, added: null, cancellation).ConfigureAwait(false);
+        RequireFitting(classes);
+        try
+        {
+            await RequirePublishableAsync(classes, cancellation).ConfigureAwait(false);
+        }
+        catch (LatticeException)
+        {
+            // Deliveries go on while full disks or a quota refuse the write, because they free space. The next refresh repeats it.
+        }
+
+        classes.ToList().ForEach(own => _fitting[own] = true);
+    }
 
     /// <summary>Whether another read of the layout could tell more about some <see cref="ReadFindings.Strangers"/>.</summary>
     public bool MayExplain(HashSet<string>? strangers) => strangers is not null && !strangers.All(_strangers.ContainsKey);
@@ -88,32 +126,46 @@ internal sealed class ClassRegistry : IDisposable
     /// <summary>Returns the history that this silo would have, and what it would have to declare. It changes nothing.</summary>
     public async Task<(IClassHistory History, List<string> Conflicts)> InspectAsync(CancellationToken cancellation)
     {
-        ILatticeClient lattice = await _clients.GetAsync(Options).ConfigureAwait(false);
+        ILatticeClient lattice = await _clients.GetForReadingAsync(Options).ConfigureAwait(false);
         (_, ClassLayout stored) = await ReadAsync(lattice, cancellation).ConfigureAwait(false);
         ClassMerge merge = Begin(stored);
-        List<string> conflicts = AddAll(merge, added: [], fitting: []);
+        List<string> conflicts = AddOwn(merge, fitting: []);
         var known = new KnownClasses(merge.Result, _own, _json, Today);
-        return (known, [.. conflicts.Union(await CheckNewKindsAsync(lattice, stored, known, cancellation).ConfigureAwait(false))]);
+        string[] ofValues = await _silo.CheckNewKindsAsync(lattice, _service, stored, known, cancellation).ConfigureAwait(false);
+        return (known, [.. conflicts.Union(ofValues)]);
     }
 
     public void Dispose() => _turn.Dispose();
 
-    private bool IsRegistered(TypeShape shape) => _registered.ContainsKey(shape.Type) || _own.Of(shape.Type) is null;
+    private OwnClass? Describe(TypeShape shape) => _own.Of(shape.Type);
 
-    private async Task RegisterAsync(IReadOnlyCollection<TypeShape> classes, CancellationToken cancellation)
+    private bool IsRegistered(TypeShape shape) => Describe(shape) is not { } own || _registered.ContainsKey(own);
+
+    /// <param name="added">The classes to add, as far as they fit.</param>
+    /// <param name="needed">Those of them that have to fit.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    private async Task RegisterAsync(
+        IReadOnlyCollection<OwnClass> added,
+        IReadOnlyCollection<OwnClass> needed,
+        CancellationToken cancellation
+    )
     {
-        Type[] types = [.. classes.Select(shape => shape.Type)];
-        await InTurnAsync(() => !_isLoaded || !classes.All(IsRegistered), types, cancellation).ConfigureAwait(false);
-        foreach (TypeShape conflicting in classes.Where(shape => !IsRegistered(shape)))
+        await InTurnAsync(() => !_isLoaded || !needed.All(_registered.ContainsKey), added, cancellation).ConfigureAwait(false);
+        RequireFitting(needed);
+    }
+
+    private void RequireFitting(IEnumerable<OwnClass> classes)
+    {
+        foreach (OwnClass own in classes.Where(own => !_registered.ContainsKey(own)))
         {
-            _known.RequireFitting(_own.Of(conflicting.Type)!);
+            _known.RequireFitting(own);
         }
     }
 
     /// <param name="isNeeded">Is asked when it is this caller's turn.</param>
     /// <param name="added">Further classes to store with the silo's own; null if the layout is only read.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    private async Task InTurnAsync(Func<bool> isNeeded, Type[]? added, CancellationToken cancellation)
+    private async Task InTurnAsync(Func<bool> isNeeded, IReadOnlyCollection<OwnClass>? added, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
@@ -122,7 +174,7 @@ internal sealed class ClassRegistry : IDisposable
             {
                 if (conflicts == MaxConflicts)
                 {
-                    throw new LatticeOverloadedException($"Other silos keep changing the layout of '{Service}'. Try again.");
+                    throw new LatticeOverloadedException($"Other silos keep changing the layout of '{_service}'. Try again.");
                 }
             }
         }
@@ -133,35 +185,37 @@ internal sealed class ClassRegistry : IDisposable
     }
 
     /// <summary>Returns false if another silo has changed the layout meanwhile.</summary>
-    private async Task<bool> TryMergeAsync(Type[]? added, CancellationToken cancellation)
+    private async Task<bool> TryMergeAsync(IReadOnlyCollection<OwnClass>? added, CancellationToken cancellation)
     {
         ILatticeClient lattice = await _clients.GetAsync(Options).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-        if (!_isLoaded)
-        {
-            await _owner.RequireAsync(lattice, cancellation).ConfigureAwait(false);
-        }
-
         (LatticeRecord? record, ClassLayout stored) = await ReadAsync(lattice, cancellation).ConfigureAwait(false);
-        if (record is not null && record.Revision == _mergedRevision && _known.Today == Today && added is null or [])
+        if (
+            record is not null
+            && record.Revision == _mergedRevision
+            && _known.Today == Today
+            && added is null or { Count: 0 }
+            && _fitting.Keys.All(_registered.ContainsKey)
+        )
         {
             return true;
         }
 
         ClassMerge merge = Begin(stored);
-        List<Type> fitting = [];
-        List<string> conflicts = AddAll(merge, added ?? [], fitting);
+        List<OwnClass> fitting = [];
+        List<string> conflicts = AddOwn(merge, fitting);
+        fitting.AddRange([.. _fitting.Keys.Concat(added ?? []).Where(own => merge.TryAdd(own, _registered.ContainsKey(own)) is [])]);
         var known = new KnownClasses(merge.Result, _own, _json, Today);
         if (_registered.IsEmpty)
         {
             RequireNone(conflicts);
-            RequireNone(await CheckNewKindsAsync(lattice, stored, known, cancellation).ConfigureAwait(false));
+            RequireNone(await _silo.CheckNewKindsAsync(lattice, _service, stored, known, cancellation).ConfigureAwait(false));
         }
 
         // Reads need only the result. They go on while full disks or a quota refuse its write.
         (_known, _isLoaded) = (known, true);
         if (!merge.HasAdded)
         {
-            fitting.ForEach(type => _registered[type] = true);
+            fitting.ForEach(own => _registered[own] = true);
         }
 
         if ((merge.HasAdded || merge.HasRenewed) && added is not null)
@@ -185,12 +239,10 @@ internal sealed class ClassRegistry : IDisposable
 
     private ClassMerge Begin(ClassLayout stored) => new(stored, _own, _json, Today);
 
-    private OwnClass RootOf(StoredKind kind) => _own.OfRoot(kind.ToString(), kind.Declared);
-
     private async Task<(LatticeRecord? Record, ClassLayout Layout)> ReadAsync(ILatticeClient lattice, CancellationToken cancellation)
     {
         (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await Parts
-            .ReadAsync(lattice, ClassLayout.KeyOf(Service), cancellation)
+            .ReadAsync(lattice, ClassLayout.KeyOf(_service), cancellation)
             .ConfigureAwait(false);
         return (record, ClassLayout.Decode(bytes));
     }
@@ -198,50 +250,29 @@ internal sealed class ClassRegistry : IDisposable
     /// <summary>
     /// Returns what the application has to declare. The classes that need nothing are added to <paramref name="fitting"/>.
     /// </summary>
-    private List<string> AddAll(ClassMerge merge, Type[] added, List<Type> fitting)
+    private List<string> AddOwn(ClassMerge merge, List<OwnClass> fitting)
     {
-        StoredKind[] kinds = Array.FindAll(_kinds.Value, kind => !OrleansData.Includes(kind.Declared));
-        IEnumerable<Type> stored = _kinds.Value is [] ? [] : merge.FindStoredTypes();
-        List<OwnClass> classes = _own.Within(kinds.Select(kind => kind.Declared));
-        List<string> conflicts = [.. kinds.SelectMany(kind => merge.TryAdd(RootOf(kind), isInUse: !_registered.IsEmpty))];
-        foreach (OwnClass own in classes.Union(_own.Within([.. stored, .. _registered.Keys, .. added])))
+        List<OwnClass> classes = [.. _silo.FindClasses(merge), .. _registered.Keys];
+        List<string> conflicts = [.. _silo.FindRoots().SelectMany(root => merge.TryAdd(root, isInUse: !_registered.IsEmpty))];
+        foreach (OwnClass own in classes.Distinct<OwnClass>(ReferenceEqualityComparer.Instance))
         {
-            string[] found = merge.TryAdd(own, _registered.ContainsKey(own.Shape!.Type));
+            string[] found = merge.TryAdd(own, _registered.ContainsKey(own));
             conflicts.AddRange(found);
-            fitting.AddRange(found is [] ? [own.Shape.Type] : []);
+            fitting.AddRange(found is [] ? [own] : []);
         }
 
         return conflicts;
-    }
-
-    /// <summary>The layout says nothing about the stored values of a kind that it lacks.</summary>
-    private async Task<string[]> CheckNewKindsAsync(
-        ILatticeClient lattice,
-        ClassLayout stored,
-        KnownClasses known,
-        CancellationToken cancellation
-    )
-    {
-        HashSet<string> names = [.. stored.Classes.SelectMany(record => record.Names)];
-        StoredKind[] added = Array.FindAll(_kinds.Value, kind => !OrleansData.Includes(kind.Declared) && !names.Contains(kind.ToString()));
-        var sample = new StoredSample(lattice, Service, _json, known);
-        var renamed = new RenamedKinds(lattice, Service, stored, _own, _kinds.Value);
-        string[][] found = await Task.WhenAll(
-                added.SelectMany(kind => new[] { sample.CheckAsync(kind, cancellation), renamed.CheckAsync(kind, cancellation) })
-            )
-            .ConfigureAwait(false);
-        return [.. found.SelectMany(conflicts => conflicts).Distinct()];
     }
 
     private async Task<bool> TryStoreAsync(
         ILatticeClient lattice,
         LatticeRecord? before,
         ClassLayout layout,
-        List<Type> classes,
+        List<OwnClass> classes,
         CancellationToken cancellation
     )
     {
-        byte[] key = ClassLayout.KeyOf(Service);
+        byte[] key = ClassLayout.KeyOf(_service);
         var write = new Command([StreamQueue.IsUnchanged(key, before)], Parts.Write(key, layout.Encode(), compresses: true).Writes);
         CommandResult result = await lattice.ExecuteAsync(write, cancellation).ConfigureAwait(false);
         if (result.Status != CommandStatus.Done)
@@ -249,7 +280,7 @@ internal sealed class ClassRegistry : IDisposable
             return false;
         }
 
-        classes.ForEach(type => _registered[type] = true);
+        classes.ForEach(own => _registered[own] = true);
         _mergedRevision = result.Revision;
         return true;
     }

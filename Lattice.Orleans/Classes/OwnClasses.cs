@@ -9,7 +9,7 @@ namespace Lattice.Orleans.Classes;
 
 /// <summary>A class or enum as this silo has it.</summary>
 /// <param name="Name">Its name in the layout.</param>
-/// <param name="Shape">Null for the states of one kind, which count as a class with one member.</param>
+/// <param name="Shape">Null for a class in events, and for the states of one kind, which count as a class with one member.</param>
 /// <param name="Version">Its members, without their initial values.</param>
 /// <param name="Changes">What the application has declared about it.</param>
 /// <param name="Positions">The stored members, by their names.</param>
@@ -21,7 +21,10 @@ internal sealed record OwnClass(
     IReadOnlyDictionary<string, Position> Positions
 )
 {
-    public override string ToString() => Shape?.Type.ToString() ?? Name;
+    /// <summary>Set if this describes the class as it is in the events of streams.</summary>
+    public Type? Event { get; init; }
+
+    public override string ToString() => (Shape?.Type ?? Event)?.ToString() ?? Name;
 }
 
 /// <summary>Describes the classes of this silo, and finds those that a state can contain.</summary>
@@ -36,6 +39,8 @@ internal sealed class OwnClasses(TypeShapes shapes)
     private readonly ConcurrentDictionary<Assembly, Type[]> _serializable = new();
 
     public TypeShapes Shapes => shapes;
+
+    public EventClasses Events => LazyInitializer.EnsureInitialized(ref field, () => new EventClasses(this));
 
     /// <summary>Returns null for a type without members of the application, and for one that cannot be stored.</summary>
     public OwnClass? Of(Type type) => _described.GetOrAdd(type, TryDescribe);
@@ -66,18 +71,18 @@ internal sealed class OwnClasses(TypeShapes shapes)
     /// <summary>A name without the assembly, because two versions of a program may differ in that.</summary>
     public string NameOf(Type type) => TypeNames.WithoutAssemblies(shapes.Names.TryAliasOf(type) ?? type.ToString());
 
-    private static int NestingOf(Type type) =>
-        type.HasElementType ? 1 + NestingOf(type.GetElementType()!) : 1 + type.GenericTypeArguments.Select(NestingOf).Append(0).Max();
-
-    private static RecordedMember[] InOrder(IEnumerable<RecordedMember> members) =>
+    public static RecordedMember[] InOrder(IEnumerable<RecordedMember> members) =>
         [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
 
     /// <summary>A combination of flags gets another number with each new flag.</summary>
-    private static IEnumerable<RecordedMember> MembersOfEnum(Type type) =>
+    public static IEnumerable<RecordedMember> MembersOfEnum(Type type) =>
         from field in type.GetFields(BindingFlags.Public | BindingFlags.Static)
         let number = new BigInteger(Convert.ToDecimal(field.GetRawConstantValue(), CultureInfo.InvariantCulture))
         where number.IsPowerOfTwo || !type.IsDefined(typeof(FlagsAttribute))
         select new RecordedMember(field.Name, number.ToString(CultureInfo.InvariantCulture), Type: null);
+
+    private static int NestingOf(Type type) =>
+        type.HasElementType ? 1 + NestingOf(type.GetElementType()!) : 1 + type.GenericTypeArguments.Select(NestingOf).Append(0).Max();
 
     private static ObjectShape? MembersOf(TypeShape? shape) => shape as ObjectShape ?? (shape as CollectionShape)?.Members;
 

@@ -14,9 +14,21 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
     private readonly Lazy<string[]> _replacedGateways = new(() => FindReplacedGateways(services));
     private readonly GrainCalls _calls = new(services);
 
-    /// <summary>Returns the provider's client.</summary>
-    /// <exception cref="LatticeException">The separate client cannot connect. The next call tries again.</exception>
+    // Only a silo that stores data has one.
+    private readonly ServiceOwner? _owner = services.GetService<ServiceOwner>() is { IsNeeded: true } owner ? owner : null;
+    private readonly ConcurrentDictionary<LatticeProviderOptions, bool> _admitted = new();
+
+    /// <summary>Returns the provider's client, once it is known that the data belongs to this application.</summary>
+    /// <exception cref="LatticeException">The cluster is unavailable. The next call tries again.</exception>
+    /// <exception cref="OrleansConfigurationException">The data belongs to another application.</exception>
     public ValueTask<ILatticeClient> GetAsync(LatticeProviderOptions options) =>
+        _owner is null || options is LatticeClusteringOptions or LatticeGrainDirectoryOptions || _admitted.ContainsKey(options)
+            ? GetForReadingAsync(options)
+            : AdmitAsync(_owner, options);
+
+    /// <summary>Returns the provider's client without a check of the owner, which may write.</summary>
+    /// <exception cref="LatticeException">The separate client cannot connect. The next call tries again.</exception>
+    public ValueTask<ILatticeClient> GetForReadingAsync(LatticeProviderOptions options) =>
         options.Client is { } separate && !IsOfReplacedCluster(separate) ? ConnectAsync(separate)
         : FindShared(options) is { } shared ? new ValueTask<ILatticeClient>(shared)
         : throw new InvalidOperationException("The application has no LatticeClient. Add one with AddLatticeClient.");
@@ -54,6 +66,14 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
         _replacedGateways.Value is [_, ..] replaced && separate.Gateways.Intersect(replaced).Any();
 
     private ProviderClient? FindShared(string? key) => ApplicationClient.Find(services, key) is { } client ? new(client, _calls) : null;
+
+    private async ValueTask<ILatticeClient> AdmitAsync(ServiceOwner owner, LatticeProviderOptions options)
+    {
+        ILatticeClient lattice = await GetForReadingAsync(options).ConfigureAwait(false);
+        await owner.RequireAsync(lattice).ConfigureAwait(false);
+        _admitted[options] = true;
+        return lattice;
+    }
 
     private async ValueTask<ILatticeClient> ConnectAsync(LatticeClientOptions options)
     {

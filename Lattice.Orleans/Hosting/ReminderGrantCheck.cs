@@ -1,7 +1,6 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
-using Lattice.Orleans.Storage;
 using Lattice.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;

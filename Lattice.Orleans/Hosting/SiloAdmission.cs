@@ -2,18 +2,16 @@ using Lattice.Client;
 using Lattice.Orleans.Classes;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
-using Lattice.Orleans.Storage;
 using Lattice.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Orleans.Storage;
 
 namespace Lattice.Orleans.Hosting;
 
 /// <summary>
 /// Ends the start of a silo whose data belongs to another application, or whose classes do not fit the stored ones. If the cluster does
-/// not answer in time, the silo starts, and stops when it learns of that. Its grains get no state before the same checks.
+/// not answer in time, the silo starts, and stops when it learns of that. Its providers use no data before the same checks.
 /// </summary>
 internal sealed partial class SiloAdmission(IServiceProvider services, ILogger<SiloAdmission> logger)
     : Upkeep("its classes", ProviderClock.Of(services), logger)
@@ -22,8 +20,6 @@ internal sealed partial class SiloAdmission(IServiceProvider services, ILogger<S
 
     // A restore may take the silo's classes out of the layout.
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
-
-    private bool _isAdmitted;
 
     /// <summary>A node in this process answers only once the silo is active. Any other silo is refused before it joins.</summary>
     private int StageOfCheck => services.GetService<NodeInProcess>() is null ? ServiceLifecycleStage.RuntimeInitialize - 1 : Stage;
@@ -73,26 +69,20 @@ internal sealed partial class SiloAdmission(IServiceProvider services, ILogger<S
 
     private async Task CheckAsync(CancellationToken cancellation)
     {
-        foreach (DataProvider provider in _isAdmitted ? [] : services.GetServices<DataProvider>())
+        // A provider gets its client only if the application owns the data.
+        foreach (DataProvider provider in services.GetServices<DataProvider>())
         {
-            ValueTask<ILatticeClient> connecting = services.GetRequiredService<ProviderClients>().GetAsync(provider.Options);
-            ILatticeClient lattice = await connecting.AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-            await services.GetRequiredService<ServiceOwner>().RequireAsync(lattice, cancellation).ConfigureAwait(false);
+            ValueTask<ILatticeClient> admission = services.GetRequiredService<ProviderClients>().GetAsync(provider.Options);
+            await admission.AsTask().WaitAsync(cancellation).ConfigureAwait(false);
         }
 
-        _isAdmitted = true;
         foreach (ClassRegistry registry in FindRegistries())
         {
             await registry.RefreshAsync(cancellation).ConfigureAwait(false);
         }
     }
 
-    private IEnumerable<ClassRegistry> FindRegistries() =>
-        services
-            .GetServices<DataProvider>()
-            .Where(provider => provider.Options is IStorageProviderSerializerOptions)
-            .Select(provider => services.GetRequiredService<ClassRegistries>().Of(provider.Options))
-            .Distinct();
+    private ClassRegistry[] FindRegistries() => services.GetService<ClassRegistries>()?.OfSilo() ?? [];
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "The silo stops. {Reason}")]
     private partial void LogRefused(string reason);

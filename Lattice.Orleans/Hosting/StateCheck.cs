@@ -6,9 +6,7 @@ using Lattice.Grains.Requests;
 using Lattice.Orleans.Classes;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
-using Lattice.Orleans.Layouts;
 using Lattice.Orleans.Serializers;
-using Lattice.Orleans.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 
@@ -31,11 +29,7 @@ internal sealed class StateCheck(IServiceProvider services, CancellationToken ca
 
     public async Task<StateReport> RunAsync()
     {
-        IEnumerable<ClassRegistry> registries = services
-            .GetServices<DataProvider>()
-            .Where(provider => provider.Options is IStorageProviderSerializerOptions)
-            .Select(provider => services.GetRequiredService<ClassRegistries>().Of(provider.Options));
-        foreach (ClassRegistry registry in registries.Distinct())
+        foreach (ClassRegistry registry in services.GetRequiredService<ClassRegistries>().OfSilo())
         {
             (IClassHistory history, List<string> conflicts) = await registry.InspectAsync(cancellation).ConfigureAwait(false);
             conflicts.ForEach(_report.AddConflict);
@@ -53,7 +47,10 @@ internal sealed class StateCheck(IServiceProvider services, CancellationToken ca
 
     private async Task CheckOwnerAsync(ClassRegistry registry)
     {
-        ILatticeClient lattice = await services.GetRequiredService<ProviderClients>().GetAsync(registry.Options).ConfigureAwait(false);
+        ILatticeClient lattice = await services
+            .GetRequiredService<ProviderClients>()
+            .GetForReadingAsync(registry.Options)
+            .ConfigureAwait(false);
         Layout layout = await new LayoutRecords(lattice, _service).ReadAsync(cancellation).ConfigureAwait(false);
         if (services.GetRequiredService<ServiceOwner>().FindConflict(layout) is { } conflict)
         {
@@ -63,7 +60,10 @@ internal sealed class StateCheck(IServiceProvider services, CancellationToken ca
 
     private async Task CheckAsync(ClassRegistry registry, string folder, IClassHistory history)
     {
-        ILatticeClient lattice = await services.GetRequiredService<ProviderClients>().GetAsync(registry.Options).ConfigureAwait(false);
+        ILatticeClient lattice = await services
+            .GetRequiredService<ProviderClients>()
+            .GetForReadingAsync(registry.Options)
+            .ConfigureAwait(false);
         var parts = new StateParts(RecordKey.Prefix(_service, Folders.StateParts));
         byte[] prefix = RecordKey.Prefix(_service, folder);
         await foreach (

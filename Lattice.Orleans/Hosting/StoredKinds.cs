@@ -1,10 +1,10 @@
 using System.Reflection;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Classes;
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Moves;
 using Lattice.Orleans.Serializers;
 using Lattice.Orleans.States;
-using Lattice.Orleans.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;

@@ -89,7 +89,7 @@ internal sealed class UndeclaredChangeException(string message) : InvalidOperati
         bool MayBeRenamed(NameChange change) => !hasMoved(change.Former) && !hasMoved(change.Later);
     }
 
-    private static string Renamed(NameChange change) => $".Renamed(\"{change.Former}\", to: \"{change.Later}\")";
+    public static string Renamed(NameChange change) => $".Renamed(\"{change.Former}\", to: \"{change.Later}\")";
 
     private static string Replaced(NameChange change) => $".Replaced(\"{change.Former}\", by: \"{change.Later}\")";
 }

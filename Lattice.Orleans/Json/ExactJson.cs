@@ -168,6 +168,19 @@ internal sealed class ExactJson(TypeShapes shapes, Func<object, object, bool> ar
         return new ExactWriter(shapes, embedded, type).Write(value, type, buffer).ToArray();
     }
 
+    private bool IsEmpty(StateObject state)
+    {
+        try
+        {
+            return areEqual(CreateInitial(state.Shape), state.Owner);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The constructor needs values, so the class has no empty objects.
+            return false;
+        }
+    }
+
     private Dictionary<string, KeptMembers?>? PlaceKeptMembers(List<StateObjects> states, IClassHistory history, StateObjects? before)
     {
         KeptPlacement? placement = null;
@@ -175,7 +188,7 @@ internal sealed class ExactJson(TypeShapes shapes, Func<object, object, bool> ar
         {
             if (now.Objects.Count > 0 && PredecessorOf(now, before) is { } former)
             {
-                (placement ??= new KeptPlacement(history, areEqual)).Place(former.MovedTo(now.Path), now);
+                (placement ??= new KeptPlacement(history, areEqual, IsEmpty)).Place(former.MovedTo(now.Path), now);
             }
         }
 

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Lattice.Orleans.Json;
 
 /// <summary>
@@ -8,7 +6,8 @@ namespace Lattice.Orleans.Json;
 /// </summary>
 /// <param name="history">Says which members a later version needs.</param>
 /// <param name="areEqual">Compares two objects by all that their class shows.</param>
-internal sealed class KeptPlacement(IClassHistory history, Func<object, object, bool> areEqual)
+/// <param name="isEmpty">Whether all members of an object have their initial values.</param>
+internal sealed class KeptPlacement(IClassHistory history, Func<object, object, bool> areEqual, Func<StateObject, bool> isEmpty)
 {
     private List<StateObject> _gone = [];
     private List<StateObject> _new = [];
@@ -73,9 +72,24 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
         StateObject? root = _new.Find(next => next.Path == path);
         if (former is not null && former.Shape == root?.Shape)
         {
+            RequireNoReset(former, root);
             Give(former, root);
             _gone.RemoveAll(gone => gone.Path == path);
             _new.RemoveAll(next => next.Path == path);
+        }
+    }
+
+    /// <summary>An empty state in place of a filled one may be a reset, which the later version would apply to its member too.</summary>
+    private void RequireNoReset(StateObject former, StateObject root)
+    {
+        if (NeededOf(former).FirstOrDefault() is { } member && isEmpty(root) && !isEmpty(former))
+        {
+            throw Refusal(
+                former.Shape.Type,
+                member,
+                $"This write replaces the {former.Shape.Type.Name} by an empty one, so it is unknown whether that value is to be reset too. "
+                    + "Nothing was written. Run the later version, call ClearStateAsync for a reset, or change the state in place."
+            );
         }
     }
 
@@ -141,30 +155,32 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
         ILookup<object, ObjectShape> added = _new.Select(next => next.Shape).Distinct().ToLookup(object (shape) => shape.FamilyKeeps);
         foreach (StateObject gone in _gone)
         {
-            foreach (JsonProperty kept in gone.Kept?.Members ?? [])
+            if (NeededOf(gone).FirstOrDefault(name => added[gone.Shape.FamilyKeeps].Any(shape => IsNewer(shape, name))) is { } member)
             {
-                string name = JsonText.NameOf(kept);
-                if (
-                    IsNewer(gone.Shape, name)
-                    && added[gone.Shape.FamilyKeeps].Any(shape => IsNewer(shape, name))
-                    && !history.Of(gone.Shape).IsInitial(name, kept.Value)
-                )
-                {
-                    throw Ambiguous(gone.Shape.Type, JsonMember.Declared(name));
-                }
+                throw Refusal(
+                    gone.Shape.Type,
+                    member,
+                    $"This write no longer has that {gone.Shape.Type.Name}, but one that may be its copy, so it is unknown where the value "
+                        + "belongs. Nothing was written. Run the later version, or change the object in place."
+                );
             }
         }
     }
 
+    /// <summary>Returns the kept members of an object whose values a later version would miss.</summary>
+    private IEnumerable<string> NeededOf(StateObject owner) =>
+        from kept in owner.Kept?.Members ?? []
+        let name = JsonText.NameOf(kept)
+        where IsNewer(owner.Shape, name) && !history.Of(owner.Shape).IsInitial(name, kept.Value)
+        select name;
+
     private bool IsNewer(ObjectShape shape, string member) => history.Of(shape).FateOf(member) == MemberFate.Newer;
 
-    private static InvalidOperationException Ambiguous(Type type, string member) =>
+    private static InvalidOperationException Refusal(Type type, string stored, string reason) =>
         new(
-            $"A later version of the application has stored a value for {type}.{member}, which this version lacks. This write no "
-                + "longer has "
-                + $"that {type.Name}, but one that may be its copy, so it is unknown where the value belongs. Nothing was written. Run "
-                + "the later version, or change the object in place. To give these values up, add this line: "
-                + DeclaredChanges.Line(type, $".Removed(\"{member}\")")
+            $"A later version of the application has stored a value for {type}.{JsonMember.Declared(stored)}, which this version lacks. "
+                + $"{reason} To give these values up, add this line: "
+                + DeclaredChanges.Line(type, $".Removed(\"{JsonMember.Declared(stored)}\")")
         );
 
     private void Give(StateObject former, StateObject present)

@@ -22,6 +22,11 @@ internal static class EventRoutes
         CancellationToken cancellation
     )
     {
+        foreach (OutboxEvent item in events)
+        {
+            await events.Key.Classes.RequirePublishableAsync(item.Classes, cancellation).ConfigureAwait(false);
+        }
+
         // No gate checks the plan of an event that is saved beside its state.
         await events.Key.Layout.GetAsync(cancellation).ConfigureAwait(false);
         return await events

@@ -1,5 +1,6 @@
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
+using Lattice.Orleans.Classes;
 using Lattice.Orleans.Streams;
 
 namespace Lattice.Orleans.Storage;
@@ -23,6 +24,9 @@ internal sealed class OutboxEvent(PublishedEvent published, LatticeStreamAdapter
     public PublishedEvent Published => published;
 
     public LatticeStreamAdapter Streams => streams;
+
+    /// <summary>Empty after a migration. The silo that reads the event then adds its classes to the layout.</summary>
+    public IReadOnlyCollection<OwnClass> Classes { get; init; } = [];
 
     /// <summary>Set by <see cref="Follow"/>.</summary>
     public StreamQueueWriter Writer { get; private set; } = null!;

@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Orleans.Classes;
 using Lattice.Orleans.Reminders;
 using Lattice.Orleans.Streams;
 using Microsoft.Extensions.DependencyInjection;
@@ -39,7 +40,8 @@ internal sealed class OutboxItems(IGrainContext grain, Type state)
         grain.ActivationServices.GetKeyedService<IQueueAdapterFactory>(provider) as LatticeStreamAdapter
         ?? throw new ArgumentException($"The provider '{provider}' was not added with AddLatticeStreams.", nameof(provider));
 
-    public void Add(PublishedEvent published) => Add(new OutboxEvent(published, StreamsOf(published.Provider)));
+    public void Add(PublishedEvent published, IReadOnlyCollection<OwnClass> classes) =>
+        Add(new OutboxEvent(published, StreamsOf(published.Provider)) { Classes = classes });
 
     /// <summary>Replaces a waiting reminder of the same name.</summary>
     public void Add(ReminderEntry reminder)

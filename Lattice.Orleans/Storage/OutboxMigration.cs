@@ -27,7 +27,7 @@ internal sealed class OutboxMigration(OutboxItems items, string stateName) : IGr
         {
             if (rehydrationContext.TryGetValue(Key, out MigratingOutbox? moved) && moved is not null)
             {
-                Array.ForEach(moved.Events, items.Add);
+                Array.ForEach(moved.Events, published => items.Add(published, classes: []));
                 Array.ForEach(moved.Reminders, items.Add);
                 if (moved.Rejection is { } reason)
                 {

@@ -10,11 +10,6 @@ using Orleans.Configuration;
 
 namespace Lattice.Orleans.Storage;
 
-/// <summary>A provider that stores data of the application.</summary>
-/// <param name="Name">Name of its options.</param>
-/// <param name="Options">The options.</param>
-internal sealed record DataProvider(string Name, LatticeProviderOptions Options);
-
 /// <summary>Announces the silo in each cluster that has data of the application, and adds its states to the layout there.</summary>
 internal sealed class StateUpkeep : Upkeep
 {

@@ -64,7 +64,7 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
     }
 
     /// <summary>Appends the next of the events that have waited for a version that can read them.</summary>
-    public async Task RedeliverReadableAsync(ILatticeClient lattice, Func<LatticeRecord, bool> canRead, CancellationToken cancellation)
+    public async Task RedeliverReadableAsync(ILatticeClient lattice, EventDecoder decoder, CancellationToken cancellation)
     {
         IAsyncEnumerable<ScannedRecord> waiting = lattice.ScanAsync(
             _examined,
@@ -73,7 +73,7 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         );
         await foreach (ScannedRecord found in waiting.Take(MaxExamined).ConfigureAwait(false))
         {
-            if (canRead(found.Record))
+            if (await decoder.CanReadAsync(found.Record, cancellation).ConfigureAwait(false))
             {
                 await new DeadLetters(lattice, queue).RedeliverAsync(found.Key, cancellation).ConfigureAwait(false);
             }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
+using Lattice.Orleans.Classes;
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -46,6 +47,8 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             ProviderClock.Of(services),
             _loggers.CreateLogger<QueueLayout>()
         );
+        Classes = services.GetRequiredService<ClassRegistries>().Of(Layout.Options);
+        EventClasses = services.GetRequiredService<OwnClasses>().Events;
         Router = new QueueRouter(Layout);
         Mapper = new QueueMapper(
             Layout,
@@ -69,6 +72,10 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
 
     public QueueLayout Layout { get; }
 
+    public ClassRegistry Classes { get; }
+
+    public EventClasses EventClasses { get; }
+
     public QueueRouter Router { get; }
 
     public QueueMapper Mapper { get; }
@@ -91,19 +98,24 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             throw new ArgumentException("Events cannot have a sequence token: the queue numbers them.", nameof(token));
         }
 
-        return AppendAsync(streamId, Encode(streamId, events, requestContext));
+        (ReadOnlyMemory<byte> value, IReadOnlyCollection<OwnClass> classes) = Encode(streamId, events, requestContext);
+        return AppendAsync(streamId, value, classes);
     }
 
     public Task PublishAsync(StreamId stream, SubscriptionChange change) =>
-        AppendAsync(stream, new StreamEvents { StreamId = stream, Change = change }.Encode(Serializer, Layout.Time.GetUtcNow()));
+        AppendAsync(
+            stream,
+            new StreamEvents { StreamId = stream, Change = change }.Encode(Serializer, Layout.Time.GetUtcNow()),
+            classes: []
+        );
 
     public SetPlace PlaceIn(StreamLayout layout) => new(layout, _cluster);
 
     public StreamQueueWriter WriterOf(StreamId stream, QueuePlan plan) =>
         _writers.GetOrAdd(
             (Mapper.NumberOf(stream, plan), plan.Queues),
-            static (key, layout) => new StreamQueueWriter(layout.QueueOf(key.Number), key.Queues, layout),
-            Layout
+            static (key, self) => new StreamQueueWriter(self.Layout.QueueOf(key.Number), key.Queues, self.Layout, self.Classes),
+            this
         );
 
     /// <summary>Null unless the plan relays events.</summary>
@@ -117,13 +129,21 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
         await _stopped.CancelAsync().ConfigureAwait(false);
     }
 
-    public ReadOnlyMemory<byte> Encode<T>(StreamId stream, IEnumerable<T> events, Dictionary<string, object>? requestContext) =>
-        new StreamEvents
+    /// <summary>Returns the record of some events, and the classes that have to be in the layout before it is stored.</summary>
+    public (ReadOnlyMemory<byte> Value, IReadOnlyCollection<OwnClass> Classes) Encode<T>(
+        StreamId stream,
+        IEnumerable<T> events,
+        Dictionary<string, object>? requestContext
+    )
+    {
+        var batch = new StreamEvents
         {
             StreamId = stream,
             Events = [.. events.Cast<object>()],
             RequestContext = requestContext,
-        }.Encode(Serializer, Layout.Time.GetUtcNow());
+        };
+        return (batch.Encode(Serializer, Layout.Time.GetUtcNow()), EventClasses.FindIn(batch.Events));
+    }
 
     /// <summary>Orleans calls this in the context of the queue's agent.</summary>
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId)
@@ -175,8 +195,8 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
         Layout.Dispose();
     }
 
-    private Task<CommandResult> AppendAsync(StreamId stream, ReadOnlyMemory<byte> value) =>
-        Router.RouteAsync(plan => WriterOf(stream, plan).AppendAsync([value]), CancellationToken.None);
+    private Task<CommandResult> AppendAsync(StreamId stream, ReadOnlyMemory<byte> value, IReadOnlyCollection<OwnClass> classes) =>
+        Router.RouteAsync(plan => WriterOf(stream, plan).AppendAsync([value], classes: classes), CancellationToken.None);
 
     private ImplicitSubscribers CreateSubscribers(IServiceProvider services)
     {
@@ -193,7 +213,7 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
     /// <summary>A saved event belongs to its queue, whatever the plan is by now.</summary>
     private OutboxRelay RelayOf(int number) =>
         _relays.GetOrAdd(number, queue => new OutboxRelay(
-            new StreamQueueWriter(Layout.QueueOf(queue), queues: null, Layout),
+            new StreamQueueWriter(Layout.QueueOf(queue), queues: null, Layout, Classes),
             _loggers.CreateLogger<OutboxRelay>(),
             _stopped.Token
         ));

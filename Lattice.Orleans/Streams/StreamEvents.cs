@@ -51,16 +51,8 @@ internal sealed class StreamEvents : IBatchContainer
         return value.WrittenMemory;
     }
 
-    /// <summary>Decodes a record.</summary>
-    /// <param name="value">Value of the record.</param>
-    /// <param name="number">Number of the sequence token.</param>
-    /// <param name="serializer">Orleans' serializer.</param>
-    public static StreamEvents Decode(ReadOnlyMemory<byte> value, long number, Serializer<StreamEvents> serializer)
-    {
-        StreamEvents events = serializer.Deserialize(value[1..])!;
-        events.Number = number;
-        return events;
-    }
+    public static StreamEvents Decode(ReadOnlyMemory<byte> value, Serializer<StreamEvents> serializer) =>
+        serializer.Deserialize(value[1..])!;
 
     /// <summary>Decodes only the first member of a record, which needs no type of the application.</summary>
     public static StreamId StreamOf(ReadOnlyMemory<byte> value, SerializerSessionPool sessions)

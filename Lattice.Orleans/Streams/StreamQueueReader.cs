@@ -41,22 +41,14 @@ internal partial class StreamQueueReader(
     private const int MaxEventsPerRead = 128;
     private const int MaxBytesPerRead = 4 << 20;
 
-    // The cache itself only limits the number of events.
-    private const int MaxCachedBytes = 64 << 20;
-
     // Below the default limit of a cluster for the operations of a command, 128.
     private const int MaxDeletes = 100;
-
-    // Events that were kept for a removed subscriber are deleted without passing the cache.
-    private const int MaxUndeleted = 100 * MaxDeletes;
 
     // A node that has lost its peers does not learn of new events. Its clients ask the leader after this time.
     private static readonly TimeSpan LongestLocalPolling = TimeSpan.FromSeconds(2);
 
-    // Events in the cache, in the order of their numbers.
-    private readonly Queue<ReadEvent> _cached = new();
-    private readonly Queue<ReadEvent> _failed = new();
-    private readonly Queue<ReadEvent> _delivered = new();
+    private readonly UnsettledEvents _unsettled = new();
+    private readonly EventDecoder _decoder = new(streams);
     private readonly FailedEvents _failures = new(queue, streams.Layout.Options, streams.Layout.Time, logger);
     private readonly QueueGaps _gaps = new(queue);
     private SubscriberCursors? _cursors;
@@ -67,7 +59,6 @@ internal partial class StreamQueueReader(
     // The position, as this reader last saw it.
     private LatticeRecord? _stored;
     private long? _polledLeader;
-    private int _cachedBytes;
 
     // Bytes of the largest event of the last read. The next one may be as large.
     private int _largest = MaxBytesPerRead / MaxEventsPerRead;
@@ -158,41 +149,23 @@ internal partial class StreamQueueReader(
 
         await SettleAsync(lattice).ConfigureAwait(false);
         List<IBatchContainer> read = [];
-        while (
-            read.Count == 0 && _failed.Count == 0 && _lastRead < last && _cachedBytes < MaxCachedBytes && _delivered.Count < MaxUndeleted
-        )
+        while (read.Count == 0 && _lastRead < last && _unsettled.HasRoom)
         {
             int count = (int)Math.Min(last - _lastRead, Math.Min(maxCount, Math.Clamp(MaxBytesPerRead / _largest, 1, MaxEventsPerRead)));
             LatticeRecord?[] records = await Task.WhenAll(
                     Enumerable.Range(1, count).Select(i => lattice.GetAsync(queue.KeyOf(_lastRead + i), cancellation: cancellation))
                 )
                 .ConfigureAwait(false);
+            DecodedEvents?[] decoded = await _decoder.DecodeAsync(records, cancellation).ConfigureAwait(false);
             if (!await ConfirmAsync(lattice, _lastRead + count, records[^1]).ConfigureAwait(false))
             {
                 break;
             }
 
             ReportMissing(records);
-            foreach (LatticeRecord? record in records)
+            if (!TryOffer(decoded, read))
             {
-                // The queue waits for an update of the application: a skipped event would be lost.
-                if (record is not null && StreamEvents.FormatOf(record.Value) is > RecordFormat.Current and int format)
-                {
-                    if (read.Count == 0)
-                    {
-                        RecordFormat.Check(format, $"The event {_lastRead + 1} of the stream queue '{queue.Name}'");
-                    }
-
-                    return read;
-                }
-
-                _lastRead++;
-
-                // Null: expired, or delivered by the previous owner.
-                if (record is not null)
-                {
-                    Offer(record, read);
-                }
+                break;
             }
 
             _largest = Math.Max(1, records.Max(record => record?.Value.Length ?? 0));
@@ -205,18 +178,40 @@ internal partial class StreamQueueReader(
         return read;
     }
 
+    /// <summary>Returns false if the queue has to wait for an update of the application: a skipped event would be lost.</summary>
+    private bool TryOffer(DecodedEvents?[] records, List<IBatchContainer> offered)
+    {
+        foreach (DecodedEvents? next in records)
+        {
+            if (next is not null && StreamEvents.FormatOf(next.Record.Value) is > RecordFormat.Current and int format)
+            {
+                if (offered.Count == 0)
+                {
+                    RecordFormat.Check(format, $"The event {_lastRead + 1} of the stream queue '{queue.Name}'");
+                }
+
+                return false;
+            }
+
+            _lastRead++;
+
+            // Null: expired, or delivered by the previous owner.
+            if (next is not null)
+            {
+                Offer(next, offered);
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Passes the event that was just read to Orleans, unless all subscribers of this set have it already.</summary>
-    private void Offer(LatticeRecord record, List<IBatchContainer> offered)
+    private void Offer(DecodedEvents decoded, List<IBatchContainer> offered)
     {
         long token = _lastRead + _base + streams.Layout.Current.TokenOffset;
-        StreamEvents events;
-        try
+        if (decoded.Events is not { } events)
         {
-            events = StreamEvents.Decode(record.Value, token, streams.Serializer);
-        }
-        catch (Exception e)
-        {
-            SetAside(Describe(record, token, StreamOfUnreadable(record)) with { IsUnreadable = true }, e);
+            SetAside(Describe(decoded, token) with { IsUnreadable = true }, decoded.Failure!);
             return;
         }
 
@@ -226,31 +221,30 @@ internal partial class StreamQueueReader(
             Agent.Add(events.StreamId, change);
         }
 
-        ReadEvent read = Describe(record, token, events.StreamId);
+        ReadEvent read = Describe(decoded, token);
         if (events.Change is not null || read.Recipients is [])
         {
             NoteDelivered(read);
             return;
         }
 
-        events.Offer = (Agent, read);
+        (events.Number, events.Offer) = (token, (Agent, read));
         offered.Add(events);
-        _cached.Enqueue(read);
-        _cachedBytes += read.Bytes;
+        _unsettled.AddCached(read);
     }
 
-    private ReadEvent Describe(LatticeRecord record, long token, StreamId stream) =>
-        new(_lastRead, token, record.Revision, record.Value.Length)
+    private ReadEvent Describe(DecodedEvents decoded, long token) =>
+        new(_lastRead, token, decoded.Record.Revision, decoded.Record.Value.Length)
         {
-            Stream = stream,
-            Recipients = Cursors.RecipientsOf(_lastRead, stream, StreamQueue.NumberOf(_stored)),
+            Stream = decoded.Stream,
+            Recipients = Cursors.RecipientsOf(_lastRead, decoded.Stream, StreamQueue.NumberOf(_stored)),
         };
 
     private void NoteDelivered(ReadEvent read)
     {
         if (!Cursors.Keeps(read))
         {
-            _delivered.Enqueue(read);
+            _unsettled.Delivered.Enqueue(read);
         }
     }
 
@@ -286,7 +280,7 @@ internal partial class StreamQueueReader(
         // Another set might set the event aside again, and so on without end.
         if (Place.IsAlone)
         {
-            await _failures.RedeliverReadableAsync(lattice, CanRead, cancellation).ConfigureAwait(false);
+            await _failures.RedeliverReadableAsync(lattice, _decoder, cancellation).ConfigureAwait(false);
         }
 
         if (Place.IsFirst)
@@ -342,16 +336,14 @@ internal partial class StreamQueueReader(
         }
 
         // The events in the cache are still delivered, but their numbers no longer say which records to delete.
-        _cached.Clear();
-        _failed.Clear();
-        _delivered.Clear();
+        _unsettled.Clear();
         _gaps.Forget();
         Cursors.Restart();
-        (_stored, _lastRead, _base, _cachedBytes) = (stored, start, nextBase, 0);
+        (_stored, _lastRead, _base) = (stored, start, nextBase);
     }
 
     private async Task<bool> IsNewestEventKeptAsync(ILatticeClient lattice) =>
-        _cached.Concat(_delivered).Concat(_failed).FirstOrDefault(read => read.Number == _lastRead) is { } newest
+        _unsettled.Find(_lastRead) is { } newest
         && (await lattice.GetAsync(queue.KeyOf(newest.Number)).ConfigureAwait(false))?.Revision == newest.Revision;
 
     /// <summary>Returns false if the events up to a number may be of another history than those before.</summary>
@@ -381,32 +373,6 @@ internal partial class StreamQueueReader(
         return result;
     }
 
-    private bool CanRead(LatticeRecord record)
-    {
-        try
-        {
-            return StreamEvents.Decode(record.Value, number: 0, streams.Serializer) is not null;
-        }
-        catch (Exception)
-        {
-            // The silo that set it aside has logged the reason.
-            return false;
-        }
-    }
-
-    private StreamId StreamOfUnreadable(LatticeRecord record)
-    {
-        try
-        {
-            return StreamEvents.StreamOf(record.Value, streams.Sessions);
-        }
-        catch (Exception)
-        {
-            // The caller logs why the record cannot be read.
-            return StreamId.Create(ns: "", key: "unknown");
-        }
-    }
-
     /// <summary>An unreadable event must not block the queue. It is no loss if an earlier set has given it to all classes.</summary>
     private void SetAside(ReadEvent unreadable, Exception reason)
     {
@@ -419,23 +385,21 @@ internal partial class StreamQueueReader(
         // Failed events are moved before the position passes them.
         LogUnreadable(_lastRead, queue.Name, reason);
         unreadable.Error = DeliveryError.Of(reason, Time.GetUtcNow(), stream: null, subscriber: null);
-        _failed.Enqueue(unreadable);
+        _unsettled.Failed.Enqueue(unreadable);
     }
 
     private void Drop(IList<IBatchContainer> delivered)
     {
         HashSet<long> tokens = [.. delivered.Select(events => events.SequenceToken.SequenceNumber)];
-        while (_cached.Count > cache.Size)
+        foreach (ReadEvent dropped in _unsettled.TakeDropped(remaining: cache.Size))
         {
-            ReadEvent dropped = _cached.Dequeue();
-            _cachedBytes -= dropped.Bytes;
             if (tokens.Contains(dropped.Token))
             {
                 NoteDelivered(dropped);
             }
             else
             {
-                _failed.Enqueue(dropped);
+                _unsettled.Failed.Enqueue(dropped);
             }
         }
     }
@@ -452,24 +416,24 @@ internal partial class StreamQueueReader(
             return;
         }
 
-        while (_failed.TryPeek(out ReadEvent? failed))
+        while (_unsettled.Failed.TryPeek(out ReadEvent? failed))
         {
             bool isKept = !Place.IsAlone && Cursors.Keeps(failed);
             await _failures.MoveAsync(lattice, failed, isKept, mayRepeat: Place.IsFirst).ConfigureAwait(false);
-            _failed.Dequeue();
+            _unsettled.Failed.Dequeue();
         }
 
-        long first = _cached.TryPeek(out ReadEvent? oldest) ? oldest.Number - 1 : _lastRead;
+        long first = _unsettled.OldestCached is { } oldest ? oldest.Number - 1 : _lastRead;
         var cursors = Cursors.ChangesAt(first, StreamQueue.NumberOf(_stored));
-        while (first > StreamQueue.NumberOf(_stored) || _delivered.Count > 0 || cursors.Length > 0)
+        while (first > StreamQueue.NumberOf(_stored) || _unsettled.Delivered.Count > 0 || cursors.Length > 0)
         {
             // The position moves with the last command, when the cursors are stored and the events deleted.
             var written = cursors[..Math.Min(cursors.Length, MaxDeletes)];
             Operation[] deletes =
             [
-                .. _delivered.Take(MaxDeletes - written.Length).Select(read => Operation.Delete(queue.KeyOf(read.Number))),
+                .. _unsettled.Delivered.Take(MaxDeletes - written.Length).Select(read => Operation.Delete(queue.KeyOf(read.Number))),
             ];
-            bool isLast = deletes.Length == _delivered.Count && written.Length == cursors.Length;
+            bool isLast = deletes.Length == _unsettled.Delivered.Count && written.Length == cursors.Length;
             if (
                 await StoreAsync(lattice, isLast ? first : 0, [], [.. deletes, .. written.Select(Cursors.Write)]).ConfigureAwait(false)
                 is null
@@ -482,7 +446,7 @@ internal partial class StreamQueueReader(
             cursors = cursors[written.Length..];
             for (int i = 0; i < deletes.Length; i++)
             {
-                _delivered.Dequeue();
+                _unsettled.Delivered.Dequeue();
             }
         }
     }

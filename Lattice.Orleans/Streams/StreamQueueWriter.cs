@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
+using Lattice.Orleans.Classes;
+using Lattice.Orleans.Json;
 
 namespace Lattice.Orleans.Streams;
 
@@ -13,7 +15,8 @@ namespace Lattice.Orleans.Streams;
 /// <param name="queue">Keys of the queue.</param>
 /// <param name="queues">Number of queues in the plan that has chosen this one for the events; null: they are stored with any plan.</param>
 /// <param name="layout">Has the present plan.</param>
-internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLayout layout)
+/// <param name="registry">Gets the classes of the events. That happens in their turn, so that they keep their order.</param>
+internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLayout layout, ClassRegistry registry)
 {
     // Below the default limits of a cluster: 128 operations and 4 MiB.
     private const int MaxOperations = 100;
@@ -43,10 +46,15 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
     /// <summary>Appends events and executes a command, if its conditions hold. Returns its result, without those of operations.</summary>
     /// <exception cref="LatticeOverloadedException">The queue is full. Nothing is stored.</exception>
     /// <exception cref="OutdatedPlanException">The events belong to another queue now. Nothing is stored.</exception>
+    /// <exception cref="UndeclaredChangeException">One of their classes does not fit its former versions. Nothing is stored.</exception>
     /// <exception cref="LatticeException">The events may not be stored, see the client's documentation.</exception>
-    public Task<CommandResult> AppendAsync(IReadOnlyList<ReadOnlyMemory<byte>> events, Command? command = null)
+    public Task<CommandResult> AppendAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> events,
+        Command? command = null,
+        IReadOnlyCollection<OwnClass>? classes = null
+    )
     {
-        var waiting = new Waiting(events, command ?? Nothing);
+        var waiting = new Waiting(events, command ?? Nothing) { Classes = classes ?? [] };
         lock (_waiting)
         {
             if (_waiting.Count == MaxWaiting)
@@ -90,11 +98,16 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
         Activity.Current = batch.Find(waiting => waiting.Caller is { IsStopped: false })?.Caller;
         try
         {
+            foreach (Waiting waiting in batch)
+            {
+                await registry.RequirePublishableAsync(waiting.Classes, CancellationToken.None).ConfigureAwait(false);
+            }
+
             await AppendAsync(batch).ConfigureAwait(false);
         }
-        catch (LatticeRequestException) when (batch.Count > 1)
+        catch (Exception e) when (e is LatticeRequestException or UndeclaredChangeException && batch.Count > 1)
         {
-            // One event is too large. The others are stored.
+            // One event is too large, or its class has changed. The others are stored.
             foreach (Waiting waiting in batch)
             {
                 await SendAsync([waiting]).ConfigureAwait(false);
@@ -266,6 +279,8 @@ internal sealed class StreamQueueWriter(StreamQueue queue, int? queues, QueueLay
 
     private sealed record Waiting(IReadOnlyList<ReadOnlyMemory<byte>> Events, Command Command)
     {
+        public required IReadOnlyCollection<OwnClass> Classes { get; init; }
+
         public TaskCompletionSource<CommandResult> Stored { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Activity? Caller { get; } = Activity.Current;

@@ -214,7 +214,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
         var publisher = (LatticeStreamAdapter)Open().Adapter;
         var reader = (LatticeStreamAdapter)Open(unknownType: "test.paid").Adapter;
 
-        Assert.Equal(Stream, StreamEvents.StreamOf(publisher.Encode(Stream, [new Consistency.Paid(1)], null), reader.Sessions));
+        Assert.Equal(Stream, StreamEvents.StreamOf(publisher.Encode(Stream, [new Consistency.Paid(1)], null).Value, reader.Sessions));
     }
 
     [Fact]

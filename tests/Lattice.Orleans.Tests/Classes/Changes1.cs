@@ -58,3 +58,12 @@ public enum Size
 
 [GenerateSerializer]
 public sealed record Item(int Count = 0);
+
+[GenerateSerializer]
+public sealed record Placed(string Order = "", string? Customer = null);
+
+[GenerateSerializer]
+public sealed record Counted(int Count = 0, int Limit = 0, float Weight = 0);
+
+[GenerateSerializer]
+public sealed record Refund(string Order = "");

@@ -67,3 +67,12 @@ public enum Size
 
 [GenerateSerializer]
 public sealed record Item(long Count = 0, string? Note = null);
+
+[GenerateSerializer]
+public sealed record Placed(string Order = "", string? Coupon = null, string? Customer = null);
+
+[GenerateSerializer]
+public sealed record Counted(long Count = 0, int? Limit = null, double Weight = 0, string? Note = null);
+
+[GenerateSerializer]
+public sealed record Refund(string Order = "") : Step(0);

@@ -70,6 +70,17 @@ public sealed class KeptValueTests : IAsyncLifetime, IDisposable
             };
     }
 
+    [Fact]
+    public async Task A_write_fails_if_an_empty_state_replaces_one_with_a_newer_value()
+    {
+        Exception refused = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            _first.ReplaceAsync<V1.Profile>("profile", _ => new())
+        );
+
+        Assert.Contains("Profile.IsBlocked, which this version lacks. This write replaces", refused.Message, StringComparison.Ordinal);
+        Assert.Equal("Ada", (await _second.ReadAsync<V2.Profile>()).Name);
+    }
+
     [Theory]
     [InlineData("changed copy", "Line.Discount")]
     [InlineData("changed struct", "Address.Zip")]

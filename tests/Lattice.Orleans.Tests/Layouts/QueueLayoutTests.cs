@@ -45,7 +45,7 @@ public sealed class QueueLayoutTests
         var streams = (LatticeStreamAdapter)news.Cluster.GetSiloServiceProvider().GetRequiredKeyedService<IQueueAdapterFactory>("events");
         var stray = new StreamQueue(NewsApplication.Service, "events", 11);
 
-        await news.Lattice.PutAsync(stray.KeyOf(1), streams.Encode(StreamId.Create("news", "stray"), [1], requestContext: null));
+        await news.Lattice.PutAsync(stray.KeyOf(1), streams.Encode(StreamId.Create("news", "stray"), [1], requestContext: null).Value);
         await news.Lattice.PutAsync(stray.Last, StreamQueue.EncodeNumber(1));
 
         await news.AwaitSettledAsync(keptEvents: 0);

@@ -1,9 +1,11 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
+using Lattice.Orleans.Tests.Serializers;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Storage;
+using Orleans.Streams;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Layouts;
@@ -116,6 +118,34 @@ public sealed class StateLayoutTests
         Task RunAsync(string cluster, Action<ISiloBuilder> configure) =>
             LoneSilo.RunAsync(_lattice, service, silo =>
                 configure(silo.Configure<ClusterOptions>(o => o.ClusterId = cluster).AddLatticeGrainStorageAsDefault())
+            );
+    }
+
+    [Fact]
+    public async Task The_streams_and_reminders_of_a_second_application_use_no_data_before_its_check()
+    {
+        var stream = StreamId.Create("orders", "42");
+        using SerializerSilo first = Build("production");
+        using SerializerSilo second = Build("staging");
+        await PublishAsync(first);
+        long records = await _lattice.ScanAsync().CountAsync();
+
+        await Assert.ThrowsAsync<OrleansConfigurationException>(() => PublishAsync(second));
+        await Assert.ThrowsAsync<OrleansConfigurationException>(() =>
+            second.Services.GetRequiredService<IReminderTable>().ReadRows(0, 0, CancellationToken.None)
+        );
+
+        Assert.Equal(records, await _lattice.ScanAsync().CountAsync());
+
+        SerializerSilo Build(string cluster) =>
+            new(silo => silo.Configure<ClusterOptions>(o => o.ClusterId = cluster).UseLatticeReminderService(), _lattice);
+
+        Task PublishAsync(SerializerSilo silo) =>
+            ((IQueueAdapter)silo.Services.GetRequiredKeyedService<IQueueAdapterFactory>("events")).QueueMessageBatchAsync(
+                stream,
+                [1],
+                null,
+                null
             );
     }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Orleans.Layouts;
+namespace Lattice.Orleans.Connections;
 
 /// <summary>An application with a default service id, as <see cref="Layout.Owner"/> names it.</summary>
 internal sealed record ApplicationName(string Program, string Cluster)
@@ -31,17 +31,15 @@ internal sealed class ServiceOwner(IOptions<ClusterOptions> cluster, IEnumerable
 
     public string Service => cluster.Value.ServiceId;
 
+    /// <summary>Whether the service id is one that several applications may have.</summary>
+    public bool IsNeeded => Service is ClusterOptions.DefaultServiceId or DevelopmentServiceId;
+
     /// <summary>Makes this application the owner, unless there is one.</summary>
     /// <exception cref="OrleansConfigurationException">Another application is.</exception>
-    public async Task RequireAsync(ILatticeClient lattice, CancellationToken cancellation)
+    public async Task RequireAsync(ILatticeClient lattice)
     {
-        if (Service is not (ClusterOptions.DefaultServiceId or DevelopmentServiceId))
-        {
-            return;
-        }
-
         Layout stored = await new LayoutRecords(lattice, Service)
-            .UpdateAsync(layout => layout.Owner is null ? layout with { Owner = _self.ToString() } : layout, cancellation)
+            .UpdateAsync(layout => layout.Owner is null ? layout with { Owner = _self.ToString() } : layout, CancellationToken.None)
             .ConfigureAwait(false);
         if (FindConflict(stored) is { } conflict)
         {
