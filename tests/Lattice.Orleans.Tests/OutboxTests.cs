@@ -19,18 +19,7 @@ public sealed class OutboxTests(LatticeFixture lattice)
         string[] streams = ["a", "b", "c", "d"];
         await SubscribeAsync(shop, streams);
 
-        // Two grains want each code, and each write goes to two streams.
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, 100)
-                .Select(n =>
-                    Record.ExceptionAsync(() =>
-                        shop[n]
-                            .SetAsync(new Order { Code = $"{n / 2}", Note = $"{n}" }, streams[n % 4], streams[n % 3 == n % 4 ? 3 : n % 3])
-                    )
-                )
-        );
-        await Task.WhenAll(Enumerable.Range(0, 100).Select(async n => await shop[n].SetAsync(await shop[n].GetAsync())));
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(ClaimAsync));
         await AwaitEndAsync(shop, streams);
 
         string[] stored = await shop
@@ -40,6 +29,24 @@ public sealed class OutboxTests(LatticeFixture lattice)
             .ToArrayAsync();
         Assert.Equal(50, stored.Length);
         Assert.Equal(stored.Concat(stored).Order(), _received.Where(note => note != "end").Order());
+
+        // Two grains want each code, and each write goes to two streams.
+        async Task ClaimAsync(int n)
+        {
+            var order = new Order { Code = $"{n / 2}", Note = $"{n}" };
+            Exception? failure = await Record.ExceptionAsync(() =>
+                shop[n].SetAsync(order, streams[n % 4], streams[n % 3 == n % 4 ? 3 : n % 3])
+            );
+
+            // On a busy machine, a write can end without a decision. Its state and events then wait for the next one.
+            if (failure is not null && failure.InnerException is not UniqueIndexException)
+            {
+                failure = await Record.ExceptionAsync(async () => await shop[n].SetAsync(await shop[n].GetAsync()));
+            }
+
+            Assert.True(failure is null or { InnerException: UniqueIndexException }, $"{failure}");
+            await shop[n].SetAsync(await shop[n].GetAsync());
+        }
     }
 
     [Theory]
