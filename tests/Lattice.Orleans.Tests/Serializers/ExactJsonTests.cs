@@ -1,11 +1,7 @@
-using System.Collections;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using System.Collections.ObjectModel;
 using System.Net;
-using System.Runtime.Serialization;
 using System.Text.Json;
-using Lattice.Orleans.Serializers;
 using Microsoft.Extensions.DependencyInjection;
 using Newtonsoft.Json.Converters;
 using Newtonsoft.Json.Linq;
@@ -16,130 +12,9 @@ using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Serializers;
 
-[GenerateSerializer, Alias("test.box`1")]
-public sealed class Box<T>
-{
-    [Id(0)]
-    public T? Value { get; set; }
-}
-
-[GenerateSerializer, Alias("test.audited")]
-public abstract record Audited
-{
-    [Id(0)]
-    public int Changes { get; init; }
-}
-
-[GenerateSerializer, Alias("test.full-name")]
-public sealed record FullName(string Given, string Family) : Audited
-{
-    [Id(0)]
-    public int Years { get; init; }
-
-    public string Last => Family;
-}
-
-[GenerateSerializer, Alias("test.customer")]
-public sealed class Customer
-{
-    [Id(0)]
-    public bool IsActive { get; set; } = true;
-
-    [Id(1)]
-    public long Balance { get; private set; }
-
-    [Id(2)]
-    public List<string> Roles { get; set; } = ["trial"];
-
-    public static Customer Paying() =>
-        new()
-        {
-            IsActive = false,
-            Balance = 100,
-            Roles = ["paid"],
-        };
-
-    public override string ToString() => $"{IsActive} {Balance} {string.Join(',', Roles)}";
-}
-
-[GenerateSerializer, Alias("test.renamed-balance")]
-public sealed class RenamedBalance
-{
-    [Id(1), Newtonsoft.Json.JsonProperty("Balance")]
-    public long Credit { get; private set; }
-}
-
-/// <summary>Has parts that only its constructor can make.</summary>
-[GenerateSerializer, Alias("test.wired")]
-public sealed class Wired
-{
-    [NonSerialized]
-    private readonly List<string> _notes = [];
-
-    public Wired()
-    {
-        View = Lines.AsReadOnly();
-        Lines.CollectionChanged += (_, _) => HasChanged = true;
-    }
-
-    [Id(0)]
-    public ObservableCollection<string> Lines { get; } = [];
-
-    [Id(1)]
-    public HashSet<string> ByLength { get; } = new(EqualityComparer<string>.Create((a, b) => a!.Length == b!.Length, text => text.Length));
-
-    [Id(2), Newtonsoft.Json.JsonIgnore]
-    public string? Password { get; set; }
-
-    [field: NonSerialized]
-    public IReadOnlyList<string> View { get; }
-
-    [field: NonSerialized]
-    public bool HasChanged { get; private set; }
-
-    public List<string> Notes => _notes;
-
-    [OnDeserialized]
-    internal void ForgetChanges(StreamingContext context) => HasChanged = false;
-}
-
-[GenerateSerializer, Alias("test.friend")]
-public sealed class Friend
-{
-    [Id(0)]
-    public HashSet<Friend> Friends { get; set; } = [];
-
-    [Id(1)]
-    public string Name { get; set; } = null!;
-
-    public override bool Equals(object? obj) => Name == (obj as Friend)?.Name;
-
-    public override int GetHashCode() => Name.GetHashCode(StringComparison.Ordinal);
-}
-
-[GenerateSerializer, Alias("test.ring")]
-public sealed class Ring(int capacity) : IEnumerable<int>
-{
-    [Id(0)]
-    private readonly int[] _items = new int[capacity];
-
-    public IEnumerator<int> GetEnumerator() => ((IEnumerable<int>)_items).GetEnumerator();
-
-    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
-}
-
 /// <summary>The default format of states, beyond the classes that <see cref="RandomStateTests"/> draws.</summary>
-public sealed class ExactJsonTests : IDisposable
+public sealed class ExactJsonTests : ExactJsonFixture
 {
-    private const string CustomerType = "Lattice.Orleans.Tests.Serializers.Customer, Lattice.Orleans.Tests";
-
-    private readonly SerializerSilo _silo = new();
-    private readonly StateSerializer _serializer;
-
-    public ExactJsonTests() => _serializer = _silo.CreateSerializer();
-
-    public void Dispose() => _silo.Dispose();
-
     [Fact]
     public void An_ordinary_state_has_the_JSON_of_Orleans_with_all_its_values()
     {
@@ -157,96 +32,8 @@ public sealed class ExactJsonTests : IDisposable
     {
         byte[] bytes = [0, 1, 254, 255];
 
-        Assert.Equal(_silo.Configured.Serialize(bytes).ToString(), Write(bytes));
+        Assert.Equal(Silo.Configured.Serialize(bytes).ToString(), Write(bytes));
     }
-
-    [Fact]
-    public void A_record_of_version_0_5_0_is_read_as_before()
-    {
-        BinaryData stored = _silo.Configured.Serialize(Customer.Paying());
-
-        Assert.Equal("True 0 trial,paid", $"{_serializer.Deserialize<Customer>(stored)}");
-    }
-
-    [Fact]
-    public void A_member_whose_id_was_stored_with_another_name_needs_a_declaration()
-    {
-        var tags = new Box<HashSet<string>> { Value = new(StringComparer.OrdinalIgnoreCase) { "a" } };
-        var customer = new BinaryData(Replace(Write(Customer.Paying()), "Balance", "Credit"));
-        using var renamed = new SerializerSilo(silo =>
-            silo.ConfigureLatticeClass<Customer>(c => c.Renamed("Credit", to: "Balance"))
-                .ConfigureLatticeClass<Box<HashSet<string>>>(c => c.Renamed("Tags", to: "Value"))
-        );
-        using var replaced = new SerializerSilo(silo => silo.ConfigureLatticeClass<Customer>(c => c.Replaced("Credit", by: "Balance")));
-
-        Exception undeclared = Assert.ThrowsAny<InvalidOperationException>(() => _serializer.Deserialize<Customer>(customer));
-
-        Assert.Contains("Customer>(c => c.Renamed(\"Credit\", to: \"Balance\"));", undeclared.Message, StringComparison.Ordinal);
-        Assert.Equal("False 100 paid", $"{renamed.CreateSerializer().Deserialize<Customer>(customer)}");
-        Assert.Equal("False 0 paid", $"{replaced.CreateSerializer().Deserialize<Customer>(customer)}");
-        Assert.Equal("False 0 paid", $"{Read<Customer>(Replace($"{customer}", "0,1,2", "0,7,2"))}");
-        Assert.Contains(
-            "A",
-            renamed.CreateSerializer().Deserialize<Box<HashSet<string>>>(new(Replace(Write(tags), "Value", "Tags"))).Value!
-        );
-    }
-
-    [Fact]
-    public void A_parameter_of_a_record_is_found_although_a_getter_has_its_former_name_and_a_base_class_is_new()
-    {
-        var former = new BinaryData("""{"$id":"exact","First":"Ada","Last":"Lovelace","Age":36,"$ids":"p0,p1,0"}""");
-        using var silo = new SerializerSilo(silo =>
-            silo.ConfigureLatticeClass<FullName>(c =>
-                c.Renamed("First", to: "Given").Renamed("Last", to: "Family").Renamed("Age", to: "Years")
-            )
-        );
-
-        Assert.Equal(new FullName("Ada", "Lovelace") { Years = 36 }, silo.CreateSerializer().Deserialize<FullName>(former));
-    }
-
-    [Fact]
-    public void Members_that_have_exchanged_their_ids_keep_their_values() =>
-        Assert.Equal("False 100 paid", $"{Read<Customer>(Replace(Write(Customer.Paying()), "0,1,2", "1,0,2"))}");
-
-    [Fact]
-    public void A_record_of_version_0_5_0_follows_renames_and_conversions()
-    {
-        var stored = new BinaryData($$"""{"$id":"1","$type":"{{CustomerType}}","Credit":"2"}""");
-        using var silo = new SerializerSilo(silo =>
-            silo.ConfigureLatticeClass<Customer>(c =>
-                c.Renamed("Credit", to: "Balance").Convert("Balance", (string euros) => 100 * long.Parse(euros, provider: null))
-            )
-        );
-
-        Assert.Equal(200, silo.CreateSerializer().Deserialize<Customer>(stored).Balance);
-    }
-
-    [Theory]
-    [InlineData("null")]
-    [InlineData("1.5")]
-    [InlineData("1e30")]
-    [InlineData("\"007\"")]
-    [InlineData("\"many\"")]
-    public void A_value_that_its_member_cannot_hold_fails_the_read(string stored)
-    {
-        string customer = Replace(Write(Customer.Paying()), "100", stored);
-
-        Exception failure = Assert.Throws<InvalidOperationException>(() => Read<Customer>(customer));
-
-        Assert.Contains("Customer.Balance is no System.Int64", failure.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_float_is_not_rounded_from_a_double() =>
-        Assert.Throws<InvalidOperationException>(() =>
-            Read<Box<float>>(Replace(Write(new Box<float> { Value = 1.5f }), "1.5", "52.520008123"))
-        );
-
-    [Fact]
-    public void A_key_that_is_read_as_a_number_keeps_its_text() =>
-        Assert.Throws<InvalidOperationException>(() =>
-            Read<Dictionary<int, int>>(Replace(Write(new Dictionary<int, int> { [7] = 1 }), "\"7", "\"007"))
-        );
 
     [Fact]
     public void Common_values_have_the_text_of_Orleans()
@@ -262,7 +49,7 @@ public sealed class ExactJsonTests : IDisposable
         AssertText("", "a\"b\\c\n\u0001", "grüß 😀");
 
         void AssertText<T>(params T[] values) =>
-            Assert.All(values, value => Assert.Equal(($"{_silo.Configured.Serialize(value)}", value), (Write(value), Copy(value))));
+            Assert.All(values, value => Assert.Equal(($"{Silo.Configured.Serialize(value)}", value), (Write(value), Copy(value))));
     }
 
     [Fact]
@@ -329,7 +116,7 @@ public sealed class ExactJsonTests : IDisposable
     [Fact]
     public void Values_with_converters_come_back()
     {
-        ICartGrain grain = _silo.Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>("a");
+        ICartGrain grain = Silo.Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>("a");
         var stream = StreamId.Create("orders", "a");
 
         Assert.Equal((grain, stream), CopyInBox((grain, stream)));
@@ -346,7 +133,7 @@ public sealed class ExactJsonTests : IDisposable
     [Fact]
     public async Task A_handle_of_a_subscription_comes_back()
     {
-        await using TestCluster silos = await TestSilos.StartAsync(_silo.Lattice, "handles", silo =>
+        await using TestCluster silos = await TestSilos.StartAsync(Silo.Lattice, "handles", silo =>
             silo.AddLatticeGrainStorage("PubSubStore").AddLatticeStreams("events")
         );
         IStreamProvider provider = silos.GetSiloServiceProvider().GetRequiredKeyedService<IStreamProvider>("events");
@@ -364,14 +151,6 @@ public sealed class ExactJsonTests : IDisposable
         Assert.Equal((handle.HandleId, handle.StreamId), (read.State!.Value!.HandleId, read.State.Value.StreamId));
         await read.State.Value.UnsubscribeAsync();
         Assert.Empty(await provider.GetStream<int>("orders", "a").GetAllSubscriptionHandles());
-    }
-
-    [Fact]
-    public void A_renamed_member_keeps_its_value_under_its_former_name()
-    {
-        string stored = Replace(Write(Customer.Paying()), CustomerType, "Former.Name, Former");
-
-        Assert.Equal(100, Read<RenamedBalance>(stored).Credit);
     }
 
     [Fact]
@@ -411,72 +190,4 @@ public sealed class ExactJsonTests : IDisposable
         );
         Assert.Contains("500 levels", Assert.Throws<NotSupportedException>(() => Write(chain)).Message, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData("\"IsActive\":false,", "", "True 100 paid")]
-    [InlineData("\"Balance\":100", "\"#_balance\":\"100\",\"Removed\":{}", "False 100 paid")]
-    [InlineData("List`1", "HashSet`1", "False 100 paid")]
-    [InlineData(CustomerType, "Former.Name, Former", "False 100 paid")]
-    public void A_state_of_an_earlier_version_of_its_class_is_read(string present, string former, string expected)
-    {
-        Assert.Equal(expected, $"{Read<Customer>(Replace(Write(Customer.Paying()), present, former))}");
-    }
-
-    [Fact]
-    public void An_object_is_found_after_the_member_that_contained_it_was_removed()
-    {
-        var shared = Customer.Paying();
-
-        string stored = Replace(Write((shared, shared)), "\"Item1\"", "\"Removed\"");
-
-        Assert.Equal("False 100 paid", $"{Read<(Customer, Customer)>(stored).Item2}");
-    }
-
-    [Fact]
-    public void A_renamed_class_is_found_by_its_alias_where_another_type_is_declared()
-    {
-        List<object> events = [Customer.Paying(), new List<Customer> { Customer.Paying() }];
-
-        List<object> read = Read<List<object>>(Replace(Write(events), CustomerType, "Former.Name, Former"));
-
-        Assert.Equal(["False 100 paid", "False 100 paid"], [$"{read[0]}", $"{((List<Customer>)read[1])[0]}"]);
-    }
-
-    [Fact]
-    public void A_renamed_class_is_found_in_a_record_of_version_0_5_0()
-    {
-        string stored = _silo.Configured.Serialize<List<Customer>>([new Customer { Roles = ["kept"] }]).ToString();
-        string untyped = _silo.Configured.Serialize<List<object>>([new Customer()]).ToString();
-
-        Assert.Contains("kept", Read<List<Customer>>(Replace(stored, CustomerType, "Former.Name, Former"))[0].Roles);
-        Assert.IsType<Customer>(Read<List<object>>(Replace(untyped, CustomerType, "test.customer, Former"))[0]);
-        Exception unknown = Assert.ThrowsAny<Exception>(() => Read<List<object>>(Replace(untyped, CustomerType, "Former.Name, Former")));
-        Assert.Contains("[Alias] with its former namespace and name", unknown.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void An_unknown_or_unrelated_class_is_not_read_as_the_declared_one()
-    {
-        var derived = new Box<BaseClass<int>> { Value = new DerivedClass<int>(1) };
-        string ofNewVersion = Replace(Replace(Write(derived), "DerivedClass", "NewClass"), "test.derived", "test.new");
-        string unrelated = Replace(Write(Customer.Paying()), CustomerType, "Former.Name, Former");
-
-        Assert.Throws<Newtonsoft.Json.JsonSerializationException>(() => Read<Box<BaseClass<int>>>(ofNewVersion));
-        Assert.Throws<Newtonsoft.Json.JsonSerializationException>(() => Read<Friend>(unrelated));
-        Assert.Throws<Newtonsoft.Json.JsonSerializationException>(() => Read<Friend>(Write(Customer.Paying())));
-    }
-
-    private static string Replace(string json, string present, string former)
-    {
-        Assert.Contains(present, json, StringComparison.Ordinal);
-        return json.Replace(present, former, StringComparison.Ordinal);
-    }
-
-    private string Write<T>(T state) => _serializer.WriteChecked(state, SerializerSilo.Grain).Bytes.ToString();
-
-    private T Read<T>(string json) => _serializer.Deserialize<T>(new BinaryData(json));
-
-    private T Copy<T>(T state) => Read<T>(Write(state));
-
-    private T CopyInBox<T>(T value) => Copy(new Box<T> { Value = value }).Value!;
 }
