@@ -30,7 +30,7 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
 
         if (role == RecordRole.Classes)
         {
-            await client.CompareAndSetAsync(key, Expected.Absent, value);
+            await RestoredClasses.AddAsync(client, key, value);
             return;
         }
 

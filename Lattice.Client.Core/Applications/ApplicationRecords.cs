@@ -11,9 +11,7 @@ internal enum RecordRole
     /// <summary>Such as membership, layout or the status of an index. It describes the present silos, so it is never put back.</summary>
     Live,
 
-    /// <summary>
-    /// The versions of an application's classes. They are put back only into a cluster that has none, and so knows no later ones.
-    /// </summary>
+    /// <summary>The versions of an application's classes. They are added to those of the cluster, which may know later ones.</summary>
     Classes,
 
     /// <summary>A counter of a stream queue, see <see cref="QueuePositions"/>.</summary>

@@ -1,7 +1,10 @@
+using System.Text;
+using System.Text.Json.Nodes;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Cli.Tests;
@@ -55,18 +58,32 @@ public sealed class PrefixRestoreTests
     }
 
     [Theory]
-    [InlineData(null, "old")]
-    [InlineData("present", "present")]
-    public async Task The_versions_of_classes_are_put_back_only_into_a_cluster_without_any(string? present, string expected)
+    [InlineData(null, "A B", "A B")]
+    [InlineData("A", "A B", "A B")]
+    [InlineData("C", "A B", "A B C")]
+    [InlineData("A B C", "B", "A B C")]
+    public async Task The_versions_of_classes_are_added_to_those_of_the_cluster(string? present, string restored, string expected)
     {
         const string Key = "shop/layout/classes";
-        const string Trailer = "\n1+0 0123456789abcdef";
-        await PutAsync(_backup, "old" + Trailer, Key);
-        await PutAsync(_cluster, present + Trailer, present is null ? [] : [Key]);
+        await PutAsync(_backup, Layout(restored, """{"former":"A","later":"B"}"""), Key);
+        await PutAsync(_cluster, Layout(present ?? "", renamed: ""), present is null ? [] : [Key]);
 
         await RestoreAsync(isExact: true);
 
-        Assert.Equal(expected + Trailer, await TextAsync(Key));
+        (_, ReadOnlyMemory<byte>? stored) = await new StateParts([]).ReadAsync(_cluster, Encoding.UTF8.GetBytes(Key), default);
+        JsonNode cart = Assert.Single(JsonNode.Parse(stored!.Value.Span)!["classes"]!.AsArray())!;
+        Assert.Equal(expected, string.Join(' ', cart["versions"]!.AsArray().Select(version => version!["members"]![0]!["name"])));
+        Assert.Single(cart["renamed"]!.AsArray());
+
+        static string Layout(string members, string renamed)
+        {
+            string versions = string.Join(
+                ',',
+                members.Split(' ').Select(name => $$"""{"conversions":[],"members":[{"name":"{{name}}"}]}""")
+            );
+            return $$"""{"format":1,"classes":[{"names":["Cart"],"versions":[{{versions}}],"renamed":[{{renamed}}],"replaced":[]}]}"""
+                + "\n1+0 0123456789abcdef";
+        }
     }
 
     [Theory]

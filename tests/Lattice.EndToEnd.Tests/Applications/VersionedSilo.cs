@@ -73,8 +73,17 @@ internal sealed class VersionedSilo : IDisposable
     }
 
     /// <summary>Repeats a call until it succeeds.</summary>
-    public async Task<string> CallAsync(string path) =>
-        (await Eventually.HoldsAsync(() => TryAsync(path), answer => answer is not null, Timeout, path))!;
+    public async Task<string> CallAsync(string path)
+    {
+        try
+        {
+            return (await Eventually.HoldsAsync(() => TryAsync(path), answer => answer is not null, Timeout, path))!;
+        }
+        catch (TimeoutException e)
+        {
+            throw new TimeoutException($"{e.Message} The silo has printed:\n{Output}", e);
+        }
+    }
 
     public async Task<T> ReadAsync<T>(string path) => JsonSerializer.Deserialize<T>(await CallAsync(path), JsonSerializerOptions.Web)!;
 
