@@ -21,6 +21,7 @@ using Orleans.GrainDirectory;
 using Orleans.Metadata;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
+using Orleans.Serialization.Configuration;
 using Orleans.Storage;
 using Orleans.Transactions.Abstractions;
 
@@ -212,7 +213,11 @@ public static class LatticeSiloBuilderExtensions
     {
         services.TryAddSingleton(provided => new DefaultSerializer(provided, services));
         services.TryAddSingleton(provided => provided.GetRequiredService<DefaultSerializer>().Exact);
-        services.TryAddSingleton(provided => new OwnClasses(provided.GetRequiredService<ExactJson>().Shapes));
+        services.TryAddSingleton(provided => new OwnClasses(
+            provided.GetRequiredService<ExactJson>().Shapes,
+            provided.GetRequiredService<IOptions<TypeManifestOptions>>().Value,
+            isClient: provided.GetService<ILocalSiloDetails>() is null
+        ));
         services.TryAddSingleton<ClassRegistries>();
     }
 

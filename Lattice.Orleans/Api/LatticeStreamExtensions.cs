@@ -27,7 +27,7 @@ public static class LatticeStreamExtensions
     )
     {
         silo.Services.AddProviderOptions(name, $"The stream provider '{name}'", configure);
-        silo.Services.AddClassRegistries();
+        silo.Services.AddEventChecks();
         var streams = new SiloPersistentStreamConfigurator(name, change => change(silo.Services), LatticeStreamAdapter.Create);
         configureStreams?.Invoke(streams);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => new OutboxRelayStop(name, services));
@@ -51,7 +51,7 @@ public static class LatticeStreamExtensions
     public static IClientBuilder AddLatticeStreams(this IClientBuilder client, string name, Action<LatticeStreamOptions>? configure = null)
     {
         client.Services.AddProviderOptions(name, $"The stream provider '{name}'", configure);
-        client.Services.AddClassRegistries();
+        client.Services.AddEventChecks();
         _ = new ClusterClientPersistentStreamConfigurator(name, client, LatticeStreamAdapter.Create);
         return client;
     }
@@ -72,4 +72,10 @@ public static class LatticeStreamExtensions
         services.GetKeyedService<IQueueAdapterFactory>(name) is LatticeStreamAdapter adapter
             ? adapter.RedeliverAsync(cancellation)
             : throw new ArgumentException($"AddLatticeStreams has added no provider '{name}'.", nameof(name));
+
+    private static void AddEventChecks(this IServiceCollection services)
+    {
+        services.AddClassRegistries();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, SubscriberCheck>());
+    }
 }

@@ -42,7 +42,7 @@ public sealed class StateReport
         bool isEmpty = IsExact && Exact == 0;
         return string.Join(
             '\n',
-            [isEmpty ? $"{counts} Nothing is stored for this ServiceId. Check that it is the right one." : counts, .. _details]
+            [isEmpty ? $"{counts} No state or journal is stored for this ServiceId. Check that it is the right one." : counts, .. _details]
         );
     }
 

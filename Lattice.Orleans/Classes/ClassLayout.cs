@@ -83,6 +83,9 @@ internal sealed record ClassVersion(string[] Conversions, RecordedMember[] Membe
     [JsonIgnore]
     public int Generation => Conversions.Length;
 
+    /// <summary>Whether only Orleans clients have had it. One of those must not keep the silos from starting.</summary>
+    public bool IsOfClient { get; init; }
+
     public bool IsSameAs(ClassVersion other) =>
         Conversions.SequenceEqual(other.Conversions) && Members.Select(WithoutInitial).SequenceEqual(other.Members.Select(WithoutInitial));
 

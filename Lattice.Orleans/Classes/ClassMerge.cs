@@ -60,7 +60,7 @@ internal sealed class ClassMerge
         }
 
         HasAdded |= known < 0 || !ReferenceEquals(record, stored);
-        Store(own, known < 0 ? WithVersion(record, own) : Renew(record, known));
+        Store(own, known < 0 ? WithVersion(record, own) : Renew(record, known, own));
         return [];
     }
 
@@ -68,7 +68,8 @@ internal sealed class ClassMerge
     {
         if (own.Event is not null)
         {
-            return isKnown ? [] : new EventRules(own, record, _own.Shapes.Names).CheckChanges();
+            // Also a known version: a restore may have added others since.
+            return new EventRules(own, record, _own.Shapes.Names).CheckChanges();
         }
 
         var rules = new MemberRules(own, record, _own, new TypeRules(_own, Continue));
@@ -91,16 +92,22 @@ internal sealed class ClassMerge
             Versions = [.. record.Versions.TakeLast(MaxVersions - 1), InitialValues.AddTo(own, _json) with { UsedOn = _today }],
         };
 
-    private ClassRecord Renew(ClassRecord record, int version)
+    private ClassRecord Renew(ClassRecord record, int version, OwnClass own)
     {
-        if (record.Versions[version].UsedOn >= _today)
+        ClassVersion stored = record.Versions[version];
+        ClassVersion renewed = stored with
+        {
+            UsedOn = stored.UsedOn > _today ? stored.UsedOn : _today,
+            IsOfClient = stored.IsOfClient && own.Version.IsOfClient,
+        };
+        if (renewed == stored)
         {
             return record;
         }
 
         HasRenewed = true;
         ClassVersion[] versions = [.. record.Versions];
-        versions[version] = versions[version] with { UsedOn = _today };
+        versions[version] = renewed;
         return record with { Versions = versions };
     }
 

@@ -127,7 +127,7 @@ internal sealed class ClassRegistry : IDisposable
     public async Task<(IClassHistory History, List<string> Conflicts)> InspectAsync(CancellationToken cancellation)
     {
         ILatticeClient lattice = await _clients.GetForReadingAsync(Options).ConfigureAwait(false);
-        (_, ClassLayout stored) = await ReadAsync(lattice, cancellation).ConfigureAwait(false);
+        var stored = ClassLayout.Decode((await ReadAsync(lattice, cancellation).ConfigureAwait(false)).Bytes);
         ClassMerge merge = Begin(stored);
         List<string> conflicts = AddOwn(merge, fitting: []);
         var known = new KnownClasses(merge.Result, _own, _json, Today);
@@ -188,10 +188,9 @@ internal sealed class ClassRegistry : IDisposable
     private async Task<bool> TryMergeAsync(IReadOnlyCollection<OwnClass>? added, CancellationToken cancellation)
     {
         ILatticeClient lattice = await _clients.GetAsync(Options).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-        (LatticeRecord? record, ClassLayout stored) = await ReadAsync(lattice, cancellation).ConfigureAwait(false);
+        (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await ReadAsync(lattice, cancellation).ConfigureAwait(false);
         if (
-            record is not null
-            && record.Revision == _mergedRevision
+            (record?.Revision ?? 0) == _mergedRevision
             && _known.Today == Today
             && added is null or { Count: 0 }
             && _fitting.Keys.All(_registered.ContainsKey)
@@ -200,9 +199,10 @@ internal sealed class ClassRegistry : IDisposable
             return true;
         }
 
+        var stored = ClassLayout.Decode(bytes);
         ClassMerge merge = Begin(stored);
         List<OwnClass> fitting = [];
-        List<string> conflicts = AddOwn(merge, fitting);
+        List<string> conflicts = AddOwn(merge, fitting, isStarting: !_isLoaded);
         fitting.AddRange([.. _fitting.Keys.Concat(added ?? []).Where(own => merge.TryAdd(own, _registered.ContainsKey(own)) is [])]);
         var known = new KnownClasses(merge.Result, _own, _json, Today);
         if (_registered.IsEmpty)
@@ -223,7 +223,7 @@ internal sealed class ClassRegistry : IDisposable
             return await TryStoreAsync(lattice, record, merge.Result, fitting, cancellation).ConfigureAwait(false);
         }
 
-        _mergedRevision = merge.HasAdded || merge.HasRenewed ? null : record?.Revision;
+        _mergedRevision = merge.HasAdded || merge.HasRenewed ? null : record?.Revision ?? 0;
         return true;
     }
 
@@ -239,20 +239,15 @@ internal sealed class ClassRegistry : IDisposable
 
     private ClassMerge Begin(ClassLayout stored) => new(stored, _own, _json, Today);
 
-    private async Task<(LatticeRecord? Record, ClassLayout Layout)> ReadAsync(ILatticeClient lattice, CancellationToken cancellation)
-    {
-        (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await Parts
-            .ReadAsync(lattice, ClassLayout.KeyOf(_service), cancellation)
-            .ConfigureAwait(false);
-        return (record, ClassLayout.Decode(bytes));
-    }
+    private Task<(LatticeRecord? Record, ReadOnlyMemory<byte>? Bytes)> ReadAsync(ILatticeClient lattice, CancellationToken cancellation) =>
+        Parts.ReadAsync(lattice, ClassLayout.KeyOf(_service), cancellation);
 
     /// <summary>
     /// Returns what the application has to declare. The classes that need nothing are added to <paramref name="fitting"/>.
     /// </summary>
-    private List<string> AddOwn(ClassMerge merge, List<OwnClass> fitting)
+    private List<string> AddOwn(ClassMerge merge, List<OwnClass> fitting, bool isStarting = true)
     {
-        List<OwnClass> classes = [.. _silo.FindClasses(merge), .. _registered.Keys];
+        List<OwnClass> classes = [.. _silo.FindClasses(merge, isStarting), .. _registered.Keys];
         List<string> conflicts = [.. _silo.FindRoots().SelectMany(root => merge.TryAdd(root, isInUse: !_registered.IsEmpty))];
         foreach (OwnClass own in classes.Distinct<OwnClass>(ReferenceEqualityComparer.Instance))
         {

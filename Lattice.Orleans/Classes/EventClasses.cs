@@ -1,7 +1,6 @@
-using System.Collections;
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Lattice.Orleans.Json;
+using Orleans.Serialization.Configuration;
 
 namespace Lattice.Orleans.Classes;
 
@@ -9,24 +8,29 @@ namespace Lattice.Orleans.Classes;
 /// Describes the classes in the events of streams. Orleans' serializer stores these by the ids of their members, so they have histories
 /// of their own in the layout, with the <see cref="EventRules"/>.
 /// </summary>
-internal sealed class EventClasses(OwnClasses own)
+/// <param name="own">Names the types.</param>
+/// <param name="manifest">Has the converters that let Orleans write a surrogate in place of a value.</param>
+/// <param name="isClient">Whether the process is an Orleans client.</param>
+internal sealed class EventClasses(OwnClasses own, TypeManifestOptions manifest, bool isClient)
 {
     private const string Prefix = "events/";
 
-    private readonly ConcurrentDictionary<Type, Contents> _contents = new();
+    // A generic class can name ever longer types.
+    private const int MaxTypesOfSurrogate = 100;
+
+    private readonly ConcurrentDictionary<Type, OwnClass?> _described = new();
+    private readonly ConcurrentDictionary<Type, (OwnClass[] Classes, EventParts Parts)> _contents = new();
 
     /// <summary>Returns the class that a name in the layout stands for; null unless it is one of events that this process has.</summary>
     public OwnClass? Resolve(string name) =>
-        name.StartsWith(Prefix, StringComparison.Ordinal) && own.Shapes.Names.Resolve(name[Prefix.Length..]) is { } type
-            ? ContentsOf(type).Class
-            : null;
+        name.StartsWith(Prefix, StringComparison.Ordinal) && own.Shapes.Names.Resolve(name[Prefix.Length..]) is { } type ? Of(type) : null;
 
-    /// <summary>Returns the application's classes and enums that some events contain.</summary>
-    public IReadOnlyCollection<OwnClass> FindIn(IEnumerable<object?> events)
+    /// <summary>Returns the application's classes and enums that some values contain.</summary>
+    public IReadOnlyCollection<OwnClass> FindIn(IEnumerable<object?> values)
     {
         HashSet<OwnClass> found = new(ReferenceEqualityComparer.Instance);
         HashSet<object> seen = new(ReferenceEqualityComparer.Instance);
-        var waiting = new Stack<object?>(events);
+        var waiting = new Stack<object?>(values);
         while (waiting.TryPop(out object? value))
         {
             if (value is null)
@@ -34,91 +38,77 @@ internal sealed class EventClasses(OwnClasses own)
                 continue;
             }
 
-            Contents contents = ContentsOf(value.GetType());
-            if (contents.Class is not null)
+            (OwnClass[] classes, EventParts parts) = _contents.GetOrAdd(value.GetType(), static (type, self) => self.Examine(type), this);
+            found.UnionWith(classes);
+            if (parts.Exist && seen.Add(value))
             {
-                found.Add(contents.Class);
-            }
-
-            if (contents.HasParts && seen.Add(value))
-            {
-                contents.AddPartsOf(value, waiting);
+                parts.AddTo(waiting, value);
             }
         }
 
         return found;
     }
 
-    private static bool MayContainClasses(Type declared) =>
-        declared.HasElementType
-            ? MayContainClasses(declared.GetElementType()!)
-            : !StateMember.IsOfDotNet(declared)
-                || (declared.IsGenericType ? declared.GenericTypeArguments.Any(MayContainClasses) : !declared.IsSealed);
-
-    private static bool IsCollectionOfDotNet(Type type) =>
-        (type.IsArray || (type.IsGenericType && StateMember.IsOfDotNet(type))) && type.IsAssignableTo(typeof(IEnumerable));
-
-    /// <summary>Each level of a class has its own section in a record. So another base class changes the ids of all members.</summary>
-    private static string IdOf(StateMember member, Type owner)
+    /// <summary>
+    /// Each level of a class has a section of its own in an event, and a record has two. So another base class changes all ids. An id that
+    /// Orleans generates is a hash of the name and the type.
+    /// </summary>
+    private string IdOf(StateMember member, Type owner)
     {
-        string id = member.FindId(owner) ?? member.Member.Name;
-        int levels = StateMember.WithBaseClasses(owner).Count(level => !StateMember.IsOfDotNet(level));
-        return levels > 1 && member.Member.DeclaringType == owner ? $"{id}@0/{levels}" : id;
+        Type level = member.Member.DeclaringType!;
+        string id = member.FindId(owner) ?? $"{member.Member.Name}:{own.NameOf(member.Type)}";
+        int levels = StateMember.WithBaseClasses(owner).Count(next => !StateMember.IsOfDotNet(next));
+        return (levels > 1 && level == owner ? $"{id}@0/{levels}" : id) + (StateMember.SendsParameters(level) ? "r" : "");
     }
 
-    private Contents ContentsOf(Type type) => _contents.GetOrAdd(type, static (type, self) => self.Examine(type), this);
+    private (OwnClass[], EventParts) Examine(Type type) =>
+        ([.. TypesOfSurrogate(type).Prepend(type).Select(Of).OfType<OwnClass>()], new EventParts(type));
 
-    private Contents Examine(Type type)
+    /// <summary>No value of a surrogate is at hand, so this follows the declared types of its members.</summary>
+    private List<Type> TypesOfSurrogate(Type type)
     {
-        bool isOfApplication = StateMember.IsOfApplication(type);
-        StateMember[] members = type.IsEnum ? [] : Array.FindAll(StateMember.Of(type), member => member.HasId || !isOfApplication);
-        bool isDescribed = isOfApplication && (type.IsEnum || members is not []) && own.Shapes.Names.TryAliasOf(type) is not null;
-        return new Contents(
-            isDescribed ? Describe(type, members) : null,
-            isOfApplication || StateMember.IsOfDotNet(type) ? Array.FindAll(members, member => MayContainClasses(member.Type)) : [],
-            HasItems: StateMember.WithBaseClasses(type).Any(level => IsCollectionOfDotNet(level) && MayContainClasses(level)),
-            Default: type.IsValueType ? RuntimeHelpers.GetUninitializedObject(type) : null
+        List<Type> found =
+        [
+            .. from converter in manifest.Converters.SelectMany(converter => converter.GetInterfaces())
+            where converter.IsGenericType && converter.GetGenericTypeDefinition() == typeof(IConverter<,>)
+            where converter.GenericTypeArguments[0] == type
+            select converter.GenericTypeArguments[1],
+        ];
+        for (int i = 0; i < found.Count && found.Count < MaxTypesOfSurrogate; i++)
+        {
+            IEnumerable<Type> members = StateMember.SentIn(found[i]).Select(member => member.Type);
+            found.AddRange([
+                .. members.Concat(found[i].GenericTypeArguments).Append(found[i].GetElementType()).OfType<Type>().Except(found),
+            ]);
+        }
+
+        return found;
+    }
+
+    private OwnClass? Of(Type type) => _described.GetOrAdd(type, static (type, self) => self.Describe(type), this);
+
+    private OwnClass? Describe(Type type)
+    {
+        if (!StateMember.IsOfApplication(type) || type.Name.StartsWith('<') || own.Shapes.Names.TryAliasOf(type) is null)
+        {
+            return null;
+        }
+
+        RecordedMember[] members = OwnClasses.InOrder(
+            type.IsEnum
+                ? OwnClasses.MembersOfEnum(type).Select(member => member with { Type = TypeOf(Enum.GetUnderlyingType(type)) })
+                : StateMember.SentIn(type).Select(member => new RecordedMember(member.Member.Name, IdOf(member, type), TypeOf(member.Type)))
         );
-    }
-
-    private OwnClass Describe(Type type, StateMember[] members)
-    {
-        IEnumerable<RecordedMember> recorded = type.IsEnum
-            ? OwnClasses.MembersOfEnum(type)
-            : members.Select(member => new RecordedMember(member.Member.Name, IdOf(member, type), TypeOf(member.Type)));
-        var version = new ClassVersion(Conversions: [], OwnClasses.InOrder(recorded));
+        var version = new ClassVersion(Conversions: [], members) { IsOfClient = isClient };
         var changes = new ClassChanges();
         changes.Renamed.AddRange(own.Shapes.Changes.Of(type).Renamed);
-        return new OwnClass(Prefix + own.NameOf(type), Shape: null, version, changes, new Dictionary<string, Position>()) { Event = type };
+        return members is []
+            ? null
+            : new OwnClass(Prefix + own.NameOf(type), Shape: null, version, changes, new Dictionary<string, Position>()) { Event = type };
     }
 
     private StoredType TypeOf(Type declared) =>
         Nullable.GetUnderlyingType(declared) is { } value
             ? new(TypeKind.Value, own.NameOf(value), IsNullable: true)
             : new(TypeKind.Value, own.NameOf(declared));
-
-    /// <param name="Class">Null for a type that has no history.</param>
-    /// <param name="Members">Those that may lead to further classes.</param>
-    /// <param name="HasItems">Whether it is a collection whose items may.</param>
-    /// <param name="Default">The default value of a struct. As a collection, it cannot be enumerated.</param>
-    private sealed record Contents(OwnClass? Class, StateMember[] Members, bool HasItems, object? Default)
-    {
-        public bool HasParts => HasItems || Members is not [];
-
-        public void AddPartsOf(object value, Stack<object?> parts)
-        {
-            foreach (StateMember member in Members)
-            {
-                parts.Push(member.Getter(value));
-            }
-
-            if (HasItems && !RuntimeHelpers.Equals(value, Default))
-            {
-                foreach (object? item in (IEnumerable)value)
-                {
-                    parts.Push(item);
-                }
-            }
-        }
-    }
 }

@@ -11,7 +11,9 @@ namespace Lattice.Orleans.Classes;
 /// <param name="names">Finds the types of former members.</param>
 internal sealed class EventRules(OwnClass own, ClassRecord record, TypeNames names)
 {
-    private const string OtherClass = "To change the class freely, publish the changed one under another name and [Alias].";
+    private const string OtherClass =
+        "To change the class freely, publish a new one with another name and [Alias]. Its subscribers have to take the former class too, "
+        + "until its events are delivered.";
 
     // Orleans' serializer reads each of these types as any other of its row.
     private static readonly Type[][] Numbers =
@@ -45,16 +47,22 @@ internal sealed class EventRules(OwnClass own, ClassRecord record, TypeNames nam
     private RecordedMember? FindSame(RecordedMember former) =>
         Array.Find(Members, member => member.Id == former.Id && record.AreOneMember(member.Name, former.Name));
 
-    private bool IsKnown(RecordedMember member) => record.Had(member.Name, member.Id!);
+    /// <summary>Two levels of a class can have members with one name, and several members of an enum can have one number.</summary>
+    private bool AreDistinct(RecordedMember former, RecordedMember member) =>
+        record.Versions.Any(version => Has(version, former) && Has(version, member));
+
+    private bool Has(ClassVersion version, RecordedMember member) =>
+        Array.Exists(version.Members, next => next.Id == member.Id && record.AreOneMember(next.Name, member.Name));
 
     private bool HasMoved(RecordedMember former) =>
-        Array.Exists(Members, member => record.AreOneMember(member.Name, former.Name) && !IsKnown(member));
+        Array.Exists(Members, member => record.AreOneMember(member.Name, former.Name) && !AreDistinct(former, member));
 
-    /// <summary>Several members of an enum can have one number.</summary>
     private NameChange[] FindSuccessor(RecordedMember former)
     {
         RecordedMember[] holders = Array.FindAll(Members, member => member.Id == former.Id);
-        return holders is [] || Array.Exists(holders, IsKnown) ? [] : [new NameChange(former.Name, holders[0].Name)];
+        return holders is [] || Array.Exists(holders, holder => AreDistinct(former, holder))
+            ? []
+            : [new NameChange(former.Name, holders[0].Name)];
     }
 
     private string DescribeMoved(string[] moved)
@@ -63,7 +71,8 @@ internal sealed class EventRules(OwnClass own, ClassRecord record, TypeNames nam
         return Type.IsEnum
             ? $"In the enum {own}, the number of {members} has changed. Events of streams store the numbers, so restore them, and give "
                 + "new members new numbers."
-            : $"In {own}, the [Id] or position of {members} has changed, or the base class. Events of streams store only these numbers, "
+            : $"In {own}, the [Id] or position of {members} has changed, or the base class, or it has become a record or stopped being one. "
+                + "Events of streams store only these numbers, "
                 + $"so they would be misread. Restore them, and add new members at the end. {OtherClass}";
     }
 
@@ -71,7 +80,8 @@ internal sealed class EventRules(OwnClass own, ClassRecord record, TypeNames nam
     {
         string members = string.Join(", ", replaced.Select(change => $"{change.Later} stands where {change.Former} was published"));
         string line = DeclaredChanges.Line(Type, string.Concat(replaced.Select(UndeclaredChangeException.Renamed)));
-        return $"In {own}, {members}. If that is one member with a new name, add this line: {line} Otherwise give the new member a number "
+        string place = own.Version.IsOfClient ? "first deploy the silos with this line" : "add this line";
+        return $"In {own}, {members}. If that is one member with a new name, {place}: {line} Otherwise give the new member a number "
             + "that was never used, or a position at the end. Events of streams store only these numbers, so Replaced cannot help them.";
     }
 
@@ -80,6 +90,11 @@ internal sealed class EventRules(OwnClass own, ClassRecord record, TypeNames nam
         if (FindSame(former) is not { Type: { } now } member || Takes(now, former.Type!))
         {
             return null;
+        }
+
+        if (Type.IsEnum)
+        {
+            return $"The enum {own} was published as {former.Type!.InCode(names.Resolve)}. Restore that underlying type.";
         }
 
         string remedy = names.Resolve(former.Type!.Name!) is null

@@ -4,6 +4,7 @@ using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Lattice.Orleans.Json;
+using Orleans.Serialization.Configuration;
 
 namespace Lattice.Orleans.Classes;
 
@@ -28,7 +29,7 @@ internal sealed record OwnClass(
 }
 
 /// <summary>Describes the classes of this silo, and finds those that a state can contain.</summary>
-internal sealed class OwnClasses(TypeShapes shapes)
+internal sealed class OwnClasses(TypeShapes shapes, TypeManifestOptions manifest, bool isClient)
 {
     public const string RootMember = "State";
 
@@ -40,7 +41,7 @@ internal sealed class OwnClasses(TypeShapes shapes)
 
     public TypeShapes Shapes => shapes;
 
-    public EventClasses Events => LazyInitializer.EnsureInitialized(ref field, () => new EventClasses(this));
+    public EventClasses Events => LazyInitializer.EnsureInitialized(ref field, () => new EventClasses(this, manifest, isClient));
 
     /// <summary>Returns null for a type without members of the application, and for one that cannot be stored.</summary>
     public OwnClass? Of(Type type) => _described.GetOrAdd(type, TryDescribe);

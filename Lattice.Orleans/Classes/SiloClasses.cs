@@ -29,17 +29,22 @@ internal sealed class SiloClasses(Func<LatticeProviderOptions, bool> isInCluster
     /// Returns the classes that the grains declare, and those of the layout that the silo has too. An earlier run may have published these,
     /// or stored them where any class can stand.
     /// </summary>
-    public List<OwnClass> FindClasses(ClassMerge merge)
+    /// <param name="merge">Has the layout.</param>
+    /// <param name="isStarting">A class of events that comes later keeps only its own events from the silo.</param>
+    public List<OwnClass> FindClasses(ClassMerge merge, bool isStarting)
     {
         OwnClass[] known = [.. merge.FindOwnClasses()];
         IEnumerable<OwnClass> stored = _kinds.Value is [] ? [] : known.Where(own => own.Event is null);
-        IEnumerable<OwnClass> published = _readsStreams.Value ? known.Where(own => own.Event is not null) : [];
+        IEnumerable<OwnClass> published =
+            isStarting && _readsStreams.Value ? known.Where(own => own.Event is not null && IsOfSilos(own)) : [];
         return
         [
             .. _own.Within(OwnKinds.Select(kind => kind.Declared)),
             .. _own.Within(stored.Select(own => own.Shape!.Type)),
             .. published,
         ];
+
+        bool IsOfSilos(OwnClass own) => merge.Find(own)!.Versions.Any(version => !version.IsOfClient);
     }
 
     /// <summary>The layout says nothing about the stored values of a kind that it lacks.</summary>

@@ -19,7 +19,7 @@ internal sealed partial class SiloAdmission(IServiceProvider services, ILogger<S
     private static readonly TimeSpan LongestWaitAtStart = TimeSpan.FromSeconds(5);
 
     // A restore may take the silo's classes out of the layout.
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     /// <summary>A node in this process answers only once the silo is active. Any other silo is refused before it joins.</summary>
     private int StageOfCheck => services.GetService<NodeInProcess>() is null ? ServiceLifecycleStage.RuntimeInitialize - 1 : Stage;
@@ -46,6 +46,9 @@ internal sealed partial class SiloAdmission(IServiceProvider services, ILogger<S
 
         return Interval;
     }
+
+    /// <summary>The next version may start right after a restore.</summary>
+    protected override Task WithdrawAsync(CancellationToken cancellation) => CheckAsync(cancellation);
 
     private async Task TryCheckAsync(CancellationToken cancellation)
     {

@@ -12,7 +12,7 @@ internal sealed record WrittenState(BinaryData Bytes)
     /// <summary>The classes of the application that it contains.</summary>
     public IReadOnlyCollection<TypeShape> Classes { get; init; } = [];
 
-    /// <summary>What its next write has to know; null if it keeps no members of other versions.</summary>
+    /// <summary>What its next write has to know; null if it has had no members of other versions.</summary>
     public StateObjects? Kept { get; init; }
 }
 
@@ -67,7 +67,9 @@ internal sealed class ExactJson(TypeShapes shapes, Func<object, object, bool> ar
         {
             IsDoubtful = writer.IsDoubtful,
             Classes = writer.Classes,
-            Kept = OnlyStateOf(writer.Kept.States),
+
+            // Also if it keeps nothing any more: the next write must not find the objects of the read again.
+            Kept = writer.Kept.States.All is [var only] && PredecessorOf(only, before) is not null ? only : OnlyStateOf(writer.Kept.States),
         };
     }
 

@@ -31,8 +31,8 @@ internal sealed record KeptMembers(ReadObjects Source, string Path, JsonProperty
 /// <param name="Kept">Null if it keeps nothing.</param>
 internal sealed record StateObject(object Owner, ObjectShape Shape, string Path, KeptMembers? Kept)
 {
-    /// <summary>Whether other items of a list can move it. Only a writer says so.</summary>
-    public bool IsInList { get; init; }
+    /// <summary>The paths to which other items of its lists can move it; null if it is in none. Only a writer says so.</summary>
+    public string? Lists { get; init; }
 }
 
 /// <summary>The objects of one state of the application, as it was last read or written.</summary>

@@ -2,7 +2,7 @@ namespace Lattice.Orleans.Json;
 
 /// <summary>
 /// Decides which objects of a written state get the kept members of those that were read. An object is recognized if it is the same one,
-/// if it is the state itself, or if it is an unchanged copy. A changed copy cannot be told from a new object.
+/// if it is the state itself, or if it is an unchanged copy in its place. A changed copy cannot be told from a new object.
 /// </summary>
 /// <param name="history">Says which members a later version needs.</param>
 /// <param name="areEqual">Compares two objects by all that their class shows.</param>
@@ -96,7 +96,7 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
     private void MatchCopies()
     {
         ILookup<(ObjectShape, int), StateObject> candidates = _new.ToLookup(HashOf);
-        HashSet<StateObject> matched = new(ReferenceEqualityComparer.Instance);
+        List<(StateObject Former, StateObject Copy)> pairs = [];
         foreach (IGrouping<(ObjectShape, int), StateObject> similar in _gone.GroupBy(HashOf))
         {
             List<StateObject> gone = [.. similar];
@@ -104,16 +104,45 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
             while (gone.Count > 0 && copies.Count > 0)
             {
                 object first = gone[0].Owner;
-                foreach ((StateObject former, StateObject copy) in Pair(Extract(gone, first), Extract(copies, first)))
-                {
-                    Give(former, copy);
-                    matched.UnionWith([former, copy]);
-                }
+                pairs.AddRange(Pair(Extract(gone, first), Extract(copies, first)));
             }
+        }
+
+        HashSet<StateObject> matched = new(ReferenceEqualityComparer.Instance);
+        foreach (
+            (StateObject former, StateObject copy) in pairs.GroupBy(pair => (pair.Copy.Shape, pair.Copy.Lists)).SelectMany(WithoutGuesses)
+        )
+        {
+            Give(former, copy);
+            matched.UnionWith([former, copy]);
         }
 
         _gone.RemoveAll(matched.Contains);
         _new.RemoveAll(matched.Contains);
+    }
+
+    /// <summary>
+    /// A copy at another index may as well be the changed copy of the object that was there. That is ruled out only if the list has just
+    /// lost items, or just got some, and has kept its order.
+    /// </summary>
+    private IEnumerable<(StateObject Former, StateObject Copy)> WithoutGuesses(
+        IGrouping<(ObjectShape Shape, string? Lists), (StateObject Former, StateObject Copy)> pairs
+    )
+    {
+        if (pairs.All(IsInPlace))
+        {
+            return pairs;
+        }
+
+        StateObject[] before = [.. _gone.Where(gone => gone.Shape == pairs.Key.Shape && ValuePath.Fits(gone.Path, pairs.Key.Lists!))];
+        StateObject[] now = [.. _new.Where(next => (next.Shape, next.Lists) == pairs.Key)];
+        var formerPaths = pairs.ToDictionary(pair => pair.Copy.Path, pair => pair.Former.Path);
+        HashSet<string> kept = [.. formerPaths.Values];
+        IEnumerable<string> inPresentOrder = now.Select(next => formerPaths.GetValueOrDefault(next.Path)).OfType<string>();
+        bool hasSameOrder = inPresentOrder.SequenceEqual(before.Select(gone => gone.Path).Where(kept.Contains));
+        return hasSameOrder && (kept.Count == before.Length || kept.Count == now.Length) ? pairs : pairs.Where(IsInPlace);
+
+        static bool IsInPlace((StateObject Former, StateObject Copy) pair) => pair.Former.Path == pair.Copy.Path;
     }
 
     private List<StateObject> Extract(List<StateObject> objects, object like)
@@ -134,7 +163,7 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
         List<StateObject> moved = [];
         foreach (StateObject copy in copies)
         {
-            if ((areAlike || hasNoneMoved || !copy.IsInList) && byPath.Remove(copy.Path, out StateObject? former))
+            if ((areAlike || hasNoneMoved || copy.Lists is null) && byPath.Remove(copy.Path, out StateObject? former))
             {
                 pairs.Add((former, copy));
             }
@@ -144,7 +173,16 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
             }
         }
 
-        return areAlike ? [.. pairs, .. byPath.Values.Zip(moved)] : pairs;
+        foreach (StateObject copy in moved.Where(copy => areAlike && copy.Lists is not null))
+        {
+            if (byPath.Values.FirstOrDefault(former => ValuePath.Fits(former.Path, copy.Lists!)) is { } former)
+            {
+                byPath.Remove(former.Path);
+                pairs.Add((former, copy));
+            }
+        }
+
+        return pairs;
     }
 
     /// <summary>

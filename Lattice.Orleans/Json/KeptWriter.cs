@@ -27,7 +27,7 @@ internal sealed class KeptWriter(ExactWriter writer, Type state, Dictionary<stri
             KeptMembers.ByOwner.TryGetValue(owner, out kept);
         }
 
-        States.Add(new StateObject(owner, shape, path, kept) { IsInList = writer.Path.HasIndex });
+        States.Add(new StateObject(owner, shape, path, kept) { Lists = writer.Path.ToPattern() });
         return kept;
     }
 

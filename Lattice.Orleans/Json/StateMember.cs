@@ -37,6 +37,14 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
     /// <summary>Returns the members, those of base classes first. Of the types of .NET, only tuples and pairs have any.</summary>
     public static StateMember[] Of(Type type) => Members.GetOrAdd(type, Find);
 
+    /// <summary>Returns the members that Orleans sends in grain calls, whatever the attributes of other serializers say.</summary>
+    public static StateMember[] SentIn(Type type) =>
+        IsPair(type) || type.IsAssignableTo(typeof(ITuple)) ? Of(type) : [.. DeclaredIn(type).Where(member => member.HasId)];
+
+    /// <summary>Whether Orleans sends the parameters of the class in a section of their own, as it does for a record.</summary>
+    public static bool SendsParameters(Type type) =>
+        type.GetMethod("PrintMembers", Declared)?.IsDefined(typeof(CompilerGeneratedAttribute)) == true && !ExcludesParameters(type);
+
     public static IEnumerable<FieldInfo> AllFieldsOf(Type type) => WithBaseClasses(type).SelectMany(owner => owner.GetFields(Declared));
 
     public static IEnumerable<Type> WithBaseClasses(Type type) => type.BaseType is { } above ? WithBaseClasses(above).Append(type) : [type];
@@ -81,14 +89,11 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
             return [.. AllFieldsOf(type).Select(field => new StateMember(field, field, HasId: false))];
         }
 
-        return
-        [
-            .. WithBaseClasses(type)
-                .Where(owner => !IsOfDotNet(owner))
-                .SelectMany(owner => FieldsOf(owner).Concat(PropertiesOf(owner)))
-                .Where(member => !member.IsExcluded()),
-        ];
+        return [.. DeclaredIn(type).Where(member => !member.IsExcluded())];
     }
+
+    private static IEnumerable<StateMember> DeclaredIn(Type type) =>
+        WithBaseClasses(type).Where(owner => !IsOfDotNet(owner)).SelectMany(owner => FieldsOf(owner).Concat(PropertiesOf(owner)));
 
     private static FieldInfo[] FindUnstored(Type type) =>
         [

@@ -10,8 +10,18 @@ internal sealed class ValuePath
 
     public bool IsRoot => _depth == 0;
 
-    /// <summary>Whether the path changes when items are added to a list, or removed.</summary>
-    public bool HasIndex => _steps.Take(_depth).Any(step => step.Name is null);
+    /// <summary>Returns whether a path is one of those that <see cref="ToPattern"/> has described.</summary>
+    public static bool Fits(string path, string pattern)
+    {
+        (string[] steps, string[] wanted) = (path.Split('/'), pattern.Split('/'));
+        return steps.Length == wanted.Length && steps.Zip(wanted).All(step => step.Second == "*" || step.First == step.Second);
+    }
+
+    /// <summary>Returns the path with <c>*</c> for each index, which changes when items are added or removed; null if it has none.</summary>
+    public string? ToPattern() =>
+        _steps.Take(_depth).Any(step => step.Name is null)
+            ? _steps.Take(_depth).Aggregate("", (path, step) => step.Name is null ? $"{path}/*" : ExactNotes.Below(path, step.Name)!)
+            : null;
 
     /// <summary>Goes to the value of a member or key, or else to the item with an index.</summary>
     [MethodImpl(Hot.Path)]

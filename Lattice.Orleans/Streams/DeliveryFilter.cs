@@ -10,22 +10,27 @@ namespace Lattice.Orleans.Streams;
 /// </summary>
 internal sealed class DeliveryFilter(IServiceProvider services) : IOutgoingGrainCallFilter
 {
+    public const string Method = "DeliverBatch";
+
     private const int BatchArgument = 2;
 
     public Task Invoke(IOutgoingGrainCallContext context) =>
         context.MethodName switch
         {
-            "DeliverBatch" when OfferedIn(context) is [_, ..] offered => DeliverAsync(context, offered),
+            Method when OfferedIn(context) is [_, ..] offered => DeliverAsync(context, offered),
             "GetSequenceToken" when context.SourceContext?.GetComponent<QueueAgent>() is { } agent => ShakeHandsAsync(context, agent),
             _ => context.Invoke(),
         };
 
-    private static StreamEvents[] OfferedIn(IOutgoingGrainCallContext context)
+    /// <summary>Returns the events in a call of <see cref="Method"/>.</summary>
+    public static IEnumerable<StreamEvents> EventsIn(IGrainCallContext context)
     {
         object? batch = context.Request.GetArgumentCount() > BatchArgument ? context.Request.GetArgument(BatchArgument) : null;
         IEnumerable<object?> parts = batch is IBatchContainerBatch several ? several.BatchContainers : new[] { batch };
-        return [.. parts.OfType<StreamEvents>().Where(events => events.Offer is not null)];
+        return parts.OfType<StreamEvents>();
     }
+
+    private static StreamEvents[] OfferedIn(IGrainCallContext context) => [.. EventsIn(context).Where(events => events.Offer is not null)];
 
     private static ReadEvent ReadOf(StreamEvents events) => events.Offer!.Value.Read;
 

@@ -11,6 +11,8 @@ internal sealed record DecodedEvents(LatticeRecord Record, StreamId Stream, Stre
 /// <summary>Decodes the records of a queue, unless this silo lacks their classes, or would misread them.</summary>
 internal sealed class EventDecoder(LatticeStreamAdapter streams)
 {
+    private const string Unreadable = "This version lacks a class of the event, or a member cannot hold its value.";
+
     /// <summary>The result has null for each missing record.</summary>
     /// <exception cref="LatticeException">The versions of a class could not be read.</exception>
     public async Task<DecodedEvents?[]> DecodeAsync(LatticeRecord?[] records, CancellationToken cancellation)
@@ -34,11 +36,16 @@ internal sealed class EventDecoder(LatticeStreamAdapter streams)
         try
         {
             events = StreamEvents.Decode(record.Value, streams.Serializer);
-            classes = streams.EventClasses.FindIn(events.Events);
+            classes = streams.EventClasses.FindIn(events.Values);
         }
         catch (Exception e)
         {
-            return new DecodedEvents(record, StreamOfUnreadable(record), Events: null, e);
+            return new DecodedEvents(
+                record,
+                StreamOfUnreadable(record),
+                Events: null,
+                new InvalidOperationException($"{Unreadable} {e.Message}", e)
+            );
         }
 
         try

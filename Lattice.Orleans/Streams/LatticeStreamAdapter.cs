@@ -142,7 +142,7 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             Events = [.. events.Cast<object>()],
             RequestContext = requestContext,
         };
-        return (batch.Encode(Serializer, Layout.Time.GetUtcNow()), EventClasses.FindIn(batch.Events));
+        return (batch.Encode(Serializer, Layout.Time.GetUtcNow()), EventClasses.FindIn(batch.Values));
     }
 
     /// <summary>Orleans calls this in the context of the queue's agent.</summary>

@@ -34,6 +34,9 @@ internal sealed class StreamEvents : IBatchContainer
     [Id(5)]
     public SubscriptionChange? Change { get; init; }
 
+    /// <summary>All that it has of the application.</summary>
+    public IEnumerable<object?> Values => RequestContext is null ? Events : Events.Concat(RequestContext.Values);
+
     /// <summary>Only the silo that reads the queue knows it.</summary>
     public (QueueAgent Agent, ReadEvent Read)? Offer
     {

@@ -384,7 +384,7 @@ internal partial class StreamQueueReader(
 
         // Failed events are moved before the position passes them.
         LogUnreadable(_lastRead, queue.Name, reason);
-        unreadable.Error = DeliveryError.Of(reason, Time.GetUtcNow(), stream: null, subscriber: null);
+        unreadable.Error = DeliveryError.Of(reason, Time.GetUtcNow(), unreadable.Stream.ToString(), subscriber: null);
         _unsettled.Failed.Enqueue(unreadable);
     }
 

@@ -67,3 +67,16 @@ public sealed record Counted(int Count = 0, int Limit = 0, float Weight = 0);
 
 [GenerateSerializer]
 public sealed record Refund(string Order = "");
+
+[GenerateSerializer]
+public sealed class Label
+{
+    [Id(0)]
+    public string? Text { get; set; }
+}
+
+public enum Width
+{
+    Narrow,
+    Wide,
+}

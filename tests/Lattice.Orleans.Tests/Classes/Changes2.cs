@@ -76,3 +76,17 @@ public sealed record Counted(long Count = 0, int? Limit = null, double Weight = 
 
 [GenerateSerializer]
 public sealed record Refund(string Order = "") : Step(0);
+
+[GenerateSerializer]
+public sealed record Label
+{
+    [Id(0)]
+    public string? Text { get; set; }
+}
+
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1028", Justification = "The test needs another underlying type.")]
+public enum Width : byte
+{
+    Narrow,
+    Wide,
+}

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using System.Reflection;
 using Lattice.Orleans.Classes;
 using Lattice.Orleans.Streams;
 using Lattice.Orleans.Tests.Serializers;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Concurrency;
+using Orleans.Serialization.Invocation;
 using Orleans.Streams;
 using V1 = Lattice.Orleans.Tests.Classes.Version1;
 using V2 = Lattice.Orleans.Tests.Classes.Version2;
@@ -21,6 +24,10 @@ public sealed class EventChangeTests : IDisposable
         {
             { "a parameter in the middle", "the [Id] or position of Customer has changed" },
             { "within collections and objects", "the [Id] or position of Customer has changed" },
+            { "within a collection expression", "the [Id] or position of Customer has changed" },
+            { "within a type of Orleans", "the [Id] or position of Customer has changed" },
+            { "a record", "or it has become a record" },
+            { "the type of an enum", "Restore that underlying type" },
             { "other parameters", """Version2.Contact>(c => c.Renamed("Fax", to: "Iban").Renamed("IsTrial", to: "IsAdmin"));""" },
             { "a base class", "position of Order has changed, or the base class" },
             { "another type", "The member Amount of Lattice.Orleans.Tests.Classes.Version2.Price was published as System.Int32" },
@@ -41,6 +48,10 @@ public sealed class EventChangeTests : IDisposable
             {
                 Value = (default(ImmutableArray<V1.Item>), new Dictionary<int, object[]> { [1] = [new V1.Placed()] }),
             },
+            "within a collection expression" => new Box<IReadOnlyList<V1.Placed>> { Value = [new V1.Placed()] },
+            "within a type of Orleans" => new Immutable<object>(new V1.Placed()),
+            "a record" => new V1.Label(),
+            "the type of an enum" => V1.Width.Wide,
             "other parameters" => new V1.Contact(),
             "a base class" => new V1.Refund(),
             "another type" => new V1.Price(),
@@ -104,6 +115,19 @@ public sealed class EventChangeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_subscriber_gets_no_event_that_its_silo_would_misread()
+    {
+        SerializerSilo second = Build(2);
+        await StreamsOf(second).Classes.RefreshAsync(default);
+        await PublishAsync(Build(1), new V1.Placed("7", "Ada"));
+        await StreamsOf(second).Classes.RefreshAsync(default);
+        IIncomingGrainCallFilter check = second.Services.GetServices<IIncomingGrainCallFilter>().OfType<SubscriberCheck>().Single();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => check.Invoke(Delivery.Of(new V2.Placed("7", "Ada"))));
+        await check.Invoke(Delivery.Of(new V2.Item(1)));
+    }
+
+    [Fact]
     public async Task A_reader_adds_the_classes_of_a_publisher_that_has_not()
     {
         await PublishAsync(Build(1), new V1.Placed("7", "Ada"));
@@ -159,4 +183,32 @@ public sealed class EventChangeTests : IDisposable
                 );
             configure?.Invoke(silo);
         });
+
+    /// <summary>The call with which another silo delivers an event.</summary>
+#pragma warning disable CA1852 // The proxy derives from it.
+    private class Delivery : DispatchProxy
+#pragma warning restore CA1852
+    {
+        private object?[] _arguments = [];
+
+        public static IIncomingGrainCallContext Of(object item) =>
+            With<IIncomingGrainCallContext>([null, new QualifiedStreamId("orders", Stream), new StreamEvents { Events = [item] }]);
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name switch
+            {
+                "get_MethodName" => DeliveryFilter.Method,
+                "get_Request" => With<IInvokable>(_arguments),
+                nameof(IInvokable.GetArgumentCount) => _arguments.Length,
+                nameof(IInvokable.GetArgument) => _arguments[(int)args![0]!],
+                _ => Task.CompletedTask,
+            };
+
+        private static T With<T>(object?[] arguments)
+        {
+            T proxy = Create<T, Delivery>();
+            ((Delivery)(object)proxy!)._arguments = arguments;
+            return proxy;
+        }
+    }
 }

@@ -58,14 +58,14 @@ public sealed class KeptValueTests : IAsyncLifetime, IDisposable
 
         V2.Profile read = await _second.ReadAsync<V2.Profile>();
         Assert.Equal((2, true, "N1"), (read.Points, read.IsBlocked, read.Home.Zip));
-        Assert.Equal("milk 0 0 False, tea 0 5 True", Show(read.Lines.Where(line => line.Article != "jam").OrderBy(line => line.Article)));
+        Assert.Equal("tea 0 5 True, jam 0 0 True", Show(read.Lines));
 
         static V1.Profile Copy(V1.Profile profile) =>
             new()
             {
                 Points = profile.Points + 1,
                 Home = profile.Home,
-                Lines = [.. profile.Lines.Select(line => new V1.Line { Article = line.Article }).Reverse()],
+                Lines = [.. profile.Lines.Where(line => line.Article != "milk").Select(line => new V1.Line { Article = line.Article })],
                 Saved = profile.Saved,
             };
     }
@@ -85,6 +85,8 @@ public sealed class KeptValueTests : IAsyncLifetime, IDisposable
     [InlineData("changed copy", "Line.Discount")]
     [InlineData("changed struct", "Address.Zip")]
     [InlineData("moved copy", "Line.IsTaxed")]
+    [InlineData("equal object at another key", "Line.Discount")]
+    [InlineData("exchanged values", "Line.Discount")]
     public async Task A_write_fails_if_a_value_may_belong_to_a_new_object(string change, string member)
     {
         string before = await _cluster.ReadStoredAsync();
@@ -94,6 +96,16 @@ public sealed class KeptValueTests : IAsyncLifetime, IDisposable
             {
                 profile.Lines[0] = change == "changed copy" ? new() { Article = "tea", Count = 2 } : profile.Lines[0];
                 profile.Home = change == "changed struct" ? new("Paris") : profile.Home;
+                if (change == "equal object at another key")
+                {
+                    profile.Saved = new() { ["sooner"] = new() { Article = "cake" } };
+                }
+
+                if (change == "exchanged values")
+                {
+                    (profile.Lines[0], profile.Lines[1]) = (new() { Article = "milk" }, new() { Article = "tea" });
+                }
+
                 if (change == "moved copy")
                 {
                     profile.Lines.RemoveAt(1);
@@ -104,6 +116,27 @@ public sealed class KeptValueTests : IAsyncLifetime, IDisposable
 
         Assert.Contains($"{member}, which this version lacks", refused.Message, StringComparison.Ordinal);
         Assert.Equal(before, await _cluster.ReadStoredAsync());
+    }
+
+    [Fact]
+    public async Task An_object_gets_no_value_of_one_that_an_earlier_write_has_removed()
+    {
+        await _second.ReplaceAsync<Dictionary<string, V2.Line>>("seats", _ => new() { ["ada"] = new() { Discount = 5 } });
+
+        await _first.ReplaceAsync<Dictionary<string, V1.Line>>(
+            "seats",
+            Change(seats => seats.Clear()),
+            Change(seats => seats["ada"] = new())
+        );
+
+        Assert.Equal(0, (await _second.ReadAsync<Dictionary<string, V2.Line>>("seats"))["ada"].Discount);
+
+        static Func<Dictionary<string, V1.Line>, Dictionary<string, V1.Line>> Change(Action<Dictionary<string, V1.Line>> change) =>
+            seats =>
+            {
+                change(seats);
+                return seats;
+            };
     }
 
     [Fact]
