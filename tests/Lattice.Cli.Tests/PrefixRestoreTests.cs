@@ -70,8 +70,8 @@ public sealed class PrefixRestoreTests
 
         await RestoreAsync(isExact: true);
 
-        (_, ReadOnlyMemory<byte>? stored) = await new StateParts([]).ReadAsync(_cluster, Encoding.UTF8.GetBytes(Key), default);
-        JsonNode cart = Assert.Single(JsonNode.Parse(stored!.Value.Span)!["classes"]!.AsArray())!;
+        string stored = (await TextAsync(Key))!;
+        JsonNode cart = Assert.Single(JsonNode.Parse(stored.Split('\n')[0])!["classes"]!.AsArray())!;
         Assert.Equal(expected, string.Join(' ', cart["versions"]!.AsArray().Select(version => version!["members"]![0]!["name"])));
         Assert.Single(cart["renamed"]!.AsArray());
 
