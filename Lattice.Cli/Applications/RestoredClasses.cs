@@ -56,7 +56,7 @@ internal static class RestoredClasses
         return Encoding.UTF8.GetBytes(layout.ToJsonString());
     }
 
-    /// <summary>The backup's versions come first, in its order. A declaration of the cluster may have corrected one of the backup.</summary>
+    /// <summary>The backup's versions come first. A declaration of the cluster may have corrected one of the backup.</summary>
     private static void MergeClass(JsonNode former, JsonNode into)
     {
         JsonNode[] present = [.. ItemsOf(into, "versions")];

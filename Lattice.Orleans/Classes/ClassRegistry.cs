@@ -85,7 +85,7 @@ internal sealed class ClassRegistry : IDisposable
     public ValueTask RequirePublishableAsync(IReadOnlyCollection<OwnClass> classes, CancellationToken cancellation) =>
         classes.All(_registered.ContainsKey) ? ValueTask.CompletedTask : new(RegisterAsync(classes, classes, cancellation));
 
-    /// <summary>Call it before such events are delivered. It adds their classes too, because a publisher of version 0.6.0 does not.</summary>
+    /// <summary>Call it before such events are delivered. It adds their classes too, because a publisher of 0.6.0 does not.</summary>
     /// <exception cref="UndeclaredChangeException">One does not fit its former versions.</exception>
     public async ValueTask RequireReadableAsync(IReadOnlyCollection<OwnClass> classes, CancellationToken cancellation)
     {

@@ -4,7 +4,7 @@ using Lattice.Orleans.Json;
 
 namespace Lattice.Orleans.Classes;
 
-/// <summary>The values within an object of one type that Orleans' serializer writes too, as far as they may lead to further classes.</summary>
+/// <summary>The values within an object that Orleans' serializer writes too, as far as they may lead to further classes.</summary>
 internal sealed class EventParts(Type type)
 {
     private readonly StateMember[] _members = Array.FindAll(StateMember.SentIn(type), member => MayContainClasses(member.Type));

@@ -71,7 +71,8 @@ internal sealed class EventRules(OwnClass own, ClassRecord record, TypeNames nam
         return Type.IsEnum
             ? $"In the enum {own}, the number of {members} has changed. Events of streams store the numbers, so restore them, and give "
                 + "new members new numbers."
-            : $"In {own}, the [Id] or position of {members} has changed, or the base class, or it has become a record or stopped being one. "
+            : $"In {own}, the [Id] or position of {members} has changed, or the base class, "
+                + "or it has become a record or stopped being one. "
                 + "Events of streams store only these numbers, "
                 + $"so they would be misread. Restore them, and add new members at the end. {OtherClass}";
     }

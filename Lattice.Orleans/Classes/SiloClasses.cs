@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Orleans.Classes;
 
-/// <summary>The classes that a silo has to add to the layout of one cluster before it stores anything. An Orleans client has none.</summary>
+/// <summary>The classes that a silo has to add to a cluster's layout before it stores anything. An Orleans client has none.</summary>
 /// <param name="isInCluster">Whether a provider uses that cluster.</param>
 /// <param name="services">Services of the process.</param>
 internal sealed class SiloClasses(Func<LatticeProviderOptions, bool> isInCluster, IServiceProvider services)

@@ -87,7 +87,8 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
             throw Refusal(
                 former.Shape.Type,
                 member,
-                $"This write replaces the {former.Shape.Type.Name} by an empty one, so it is unknown whether that value is to be reset too. "
+                $"This write replaces the {former.Shape.Type.Name} by an empty one, "
+                    + "so it is unknown whether that value is to be reset too. "
                     + "Nothing was written. Run the later version, call ClearStateAsync for a reset, or change the state in place."
             );
         }

@@ -17,7 +17,7 @@ internal sealed class ValuePath
         return steps.Length == wanted.Length && steps.Zip(wanted).All(step => step.Second == "*" || step.First == step.Second);
     }
 
-    /// <summary>Returns the path with <c>*</c> for each index, which changes when items are added or removed; null if it has none.</summary>
+    /// <summary>Returns the path with <c>*</c> for each index, which changes with the items before it; null if it has none.</summary>
     public string? ToPattern() =>
         _steps.Take(_depth).Any(step => step.Name is null)
             ? _steps.Take(_depth).Aggregate("", (path, step) => step.Name is null ? $"{path}/*" : ExactNotes.Below(path, step.Name)!)
