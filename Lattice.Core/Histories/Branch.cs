@@ -26,6 +26,10 @@ public sealed record Branch(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPromotion { get; init; }
 
+    /// <summary>Whether it has every acknowledged write of its parent. Only a planned switch proves that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsComplete { get; init; }
+
     public BranchPoint? PointOf(uint group) => Array.Find(Points, point => point.Group == group);
 
     /// <summary>Returns the revision up to which the new history has all writes of a group; 0 if no participant had the group.</summary>

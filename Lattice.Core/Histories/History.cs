@@ -30,6 +30,10 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     [JsonIgnore]
     public IEnumerable<ulong> Ended => Replaced.Concat(Branches.Select(branch => branch.Parent));
 
+    /// <summary>The ancestors of which it has every acknowledged write.</summary>
+    [JsonIgnore]
+    public IEnumerable<ulong> Kept => Enumerable.Reverse(Branches).TakeWhile(branch => branch.IsComplete).Select(branch => branch.Parent);
+
     /// <summary>
     /// Returns the first history of a cluster. Nodes whose data has none yet derive the same one, also if they cannot reach each other. So
     /// a recovery of such data ends the history of the absent nodes.
@@ -79,11 +83,19 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     /// <summary>Returns the history that a standby begins on a state of this one.</summary>
     /// <param name="ends">Where the state ends.</param>
     /// <param name="replaced">The history of the primary, if the standby has not reached it.</param>
-    public History Promote(Member[] participants, IEnumerable<GroupEnd> ends, IEnumerable<ulong> replaced, ulong nowMs, Random random)
+    /// <param name="isComplete">Whether the state has every write that this history has acknowledged.</param>
+    public History Promote(
+        Member[] participants,
+        IEnumerable<GroupEnd> ends,
+        IEnumerable<ulong> replaced,
+        bool isComplete,
+        ulong nowMs,
+        Random random
+    )
     {
         BranchPoint[] points = [.. ends.Select(end => new BranchPoint(end.Group, end.Last, end.Revision, Replicas: []))];
         var branch = new Branch(NewBranchId(random), Id, nowMs, IsRestore: false, participants, Absent: [], points, Unbroken: []);
-        return Continue(branch with { IsPromotion = true }, replaced);
+        return Continue(branch with { IsPromotion = true, IsComplete = isComplete }, replaced);
     }
 
     /// <summary>Returns the history that a branch begins.</summary>

@@ -329,7 +329,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
             BeganMs = nowMs,
             Cause = TimelineCause.Promotion,
             Replaces = Current.Number,
-            History = cut.History.Promote(participants, cut.Groups, ofPrimary, nowMs, random),
+            History = cut.History.Promote(participants, cut.Groups, ofPrimary, promotion.IsComplete, nowMs, random),
             Promotion = promotion,
         };
     }
