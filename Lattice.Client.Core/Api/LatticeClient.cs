@@ -8,6 +8,7 @@ using Lattice.Client.Core.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
+using Lattice.Protocol.Streams;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Client;
@@ -16,7 +17,7 @@ namespace Lattice.Client;
 /// A client of a Lattice cluster. Create one for each process: all members are thread-safe, and concurrent requests share network
 /// calls. Requests are retried when a node fails, and a retried write is applied only once.
 /// </summary>
-public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyncDisposable
+public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILimitedScans, IAsyncDisposable
 {
     private readonly LatticeClientOptions _options;
     private readonly IGatewayPool _pool;
@@ -50,6 +51,8 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
 
     /// <summary>Status and administration of the cluster, over the connections of this client.</summary>
     public LatticeAdminClient Administration { get; }
+
+    HistoryIds IClientHistory.History => _pool.History;
 
     /// <summary>The connected gateways.</summary>
     internal IEnumerable<NodeGateway> Gateways => _pool.Connected;

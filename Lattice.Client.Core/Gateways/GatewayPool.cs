@@ -1,4 +1,5 @@
 using Lattice.Grains;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Client.Core.Gateways;
 
@@ -66,6 +67,9 @@ internal sealed class GatewayPool : IGatewayPool
 
     /// <inheritdoc/>
     public IEnumerable<NodeGateway> Connected => _gateways.Where(g => g.IsConnected);
+
+    /// <inheritdoc/>
+    public HistoryIds History => _histories.Current;
 
     /// <inheritdoc/>
     public bool IsDisposed => Volatile.Read(ref _isDisposed) != 0;
@@ -214,7 +218,7 @@ internal sealed class GatewayPool : IGatewayPool
         gateway switch
         {
             { IsConnected: false } => Rank.None,
-            _ when !_histories.Admits(gateway.History) => gateway.HasEndedHistory ? Rank.EndedHistory : Rank.OtherHistory,
+            _ when !_histories.Admits(gateway.History.Id) => gateway.HasEndedHistory ? Rank.EndedHistory : Rank.OtherHistory,
             _ when gateway == not => Rank.JustFailed,
             { IsSuspect: true } => Rank.Suspect,
             _ => gateway.Node == preferred ? Rank.Preferred : Rank.Good,
@@ -246,7 +250,7 @@ internal sealed class GatewayPool : IGatewayPool
     /// <returns>Whether the gateways changed.</returns>
     private async Task<bool> DiscoverAsync()
     {
-        if (!_options.DiscoversGateways || Choose(0, not: null) is not NodeGateway asked || !_histories.Admits(asked.History))
+        if (!_options.DiscoversGateways || Choose(0, not: null) is not NodeGateway asked || !_histories.Admits(asked.History.Id))
         {
             return false;
         }

@@ -1,3 +1,5 @@
+using Lattice.Protocol.Streams;
+
 namespace Lattice.Client.Core.Gateways;
 
 /// <summary>Chooses the gateway for a call.</summary>
@@ -5,6 +7,9 @@ internal interface IGatewayPool : IAsyncDisposable
 {
     /// <summary>The gateways that have a connection over the network.</summary>
     IEnumerable<NodeGateway> Connected { get; }
+
+    /// <inheritdoc cref="SeenHistories.Current"/>
+    HistoryIds History => HistoryIds.None;
 
     bool IsDisposed { get; }
 

@@ -67,11 +67,11 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     /// <inheritdoc/>
     public long LastActivity => _activity.Last;
 
-    /// <summary>Id of the node's history; 0: it has none.</summary>
-    public ulong History => _connection?.History.Id ?? 0;
+    /// <summary>The node's history. Its id is 0 if it has none.</summary>
+    public HistoryIds History => _connection?.History ?? HistoryIds.None;
 
     /// <summary>Whether the client knows a history that has ended the node's.</summary>
-    public bool HasEndedHistory => histories.HasEnded(History);
+    public bool HasEndedHistory => histories.HasEnded(History.Id);
 
     /// <inheritdoc cref="NodeFeatures.Archive"/>
     public bool HasArchive => _connection?.Greeting.Features.HasFlag(NodeFeatures.Archive) == true;
@@ -203,7 +203,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
 
     private Task<ShardReply> RefuseAsync()
     {
-        if (histories.Admits(History))
+        if (histories.Admits(History.Id))
         {
             return Task.FromException<ShardReply>(NotConnected());
         }

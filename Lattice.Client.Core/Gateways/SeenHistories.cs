@@ -11,11 +11,11 @@ internal sealed class SeenHistories
     private readonly Lock _gate = new();
     private volatile HistoryIds _current = HistoryIds.None;
 
-    /// <summary>The history that the client uses; 0: it has seen none.</summary>
-    public ulong Current => _current.Id;
+    /// <summary>The history that the client uses. Its id is 0 if it has seen none.</summary>
+    public HistoryIds Current => _current;
 
     /// <summary>Whether reads and writes may go to a node with this history. Empty nodes have none.</summary>
-    public bool Admits(ulong history) => history == 0 || history == Current;
+    public bool Admits(ulong history) => history == 0 || history == _current.Id;
 
     public bool HasEnded(ulong history) => _current.Ended.Contains(history);
 
@@ -24,18 +24,20 @@ internal sealed class SeenHistories
     {
         lock (_gate)
         {
-            ulong next = Current == 0 || greeted.Ended.Contains(Current) ? greeted.Id : Current;
+            bool hasEnded = _current.Id == 0 || greeted.Ended.Contains(_current.Id);
+            bool saysMore = greeted.Id == _current.Id && _current.Kept is null;
+            HistoryIds next = hasEnded || saysMore ? greeted : _current;
             ulong[] ended = [.. _current.Ended.Union(greeted.Ended).TakeLast(MostEnded)];
-            _current = new HistoryIds(ended.Contains(next) ? 0 : next, ended);
+            _current = (ended.Contains(next.Id) ? HistoryIds.None : next) with { Ended = ended };
         }
     }
 
     /// <summary>Changes to a history that has not ended. Nodes that were restored onto new disks do not know the current one.</summary>
-    public void ChangeTo(ulong history)
+    public void ChangeTo(HistoryIds history)
     {
         lock (_gate)
         {
-            _current = history == 0 || HasEnded(history) ? _current : _current with { Id = history };
+            _current = history.Id == 0 || HasEnded(history.Id) ? _current : history with { Ended = _current.Ended };
         }
     }
 }

@@ -1,12 +1,19 @@
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Client.Core.Recipes;
 
 /// <summary>The keys of another client that begin with a prefix.</summary>
-internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> prefix) : ILatticeClient, IClientClock, ILimitedScans
+internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> prefix)
+    : ILatticeClient,
+        IClientClock,
+        IClientHistory,
+        ILimitedScans
 {
     public TimeProvider Time => IClientClock.Of(inner);
+
+    public HistoryIds History => IClientHistory.Of(inner);
 
     public Task<LatticeRecord?> GetAsync(
         ReadOnlyMemory<byte> key,

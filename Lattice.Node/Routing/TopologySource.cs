@@ -14,7 +14,7 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
 
     public ulong HistoryId => host.HistoryId;
 
-    private HistoryIds History => host.History.Own is { } own ? new HistoryIds(own.Id, [.. own.Ended]) : HistoryIds.None;
+    private HistoryIds History => host.History.Own is { } own ? new HistoryIds(own.Id, [.. own.Ended], [.. own.Kept]) : HistoryIds.None;
 
     private NodeFeatures Features =>
         NodeFeatures.Basic

@@ -5,6 +5,7 @@ using Lattice.Client.Core;
 using Lattice.Client.Core.Recipes;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Orleans.Connections;
 
@@ -13,9 +14,11 @@ namespace Lattice.Orleans.Connections;
 /// heartbeats for which Orleans calls the providers.
 /// </summary>
 [SuppressMessage("Usage", "MA0100", Justification = "A request keeps the mark that it had at its start.")]
-internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : ILatticeClient, IClientClock, ILimitedScans
+internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : ILatticeClient, IClientClock, IClientHistory, ILimitedScans
 {
     public TimeProvider Time => IClientClock.Of(inner);
+
+    public HistoryIds History => IClientHistory.Of(inner);
 
     public Task<LatticeRecord?> GetAsync(
         ReadOnlyMemory<byte> key,

@@ -97,6 +97,21 @@ public sealed class RequestStreamTests
         Assert.Throws<WireFormatException>(() => NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 4)));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(new ulong[0])]
+    [InlineData(new ulong[] { 3 })]
+    public void A_greeting_names_the_histories_whose_writes_are_kept_unless_it_is_of_version_0_6_0(ulong[]? kept)
+    {
+        var topology = new ClusterTopology { Name = "shop", Slots = [new SlotRun(0, 1)] };
+        var greeting = new NodeGreeting(1, topology, NodeFeatures.Basic) { History = new HistoryIds(5, Ended: [2, 3], kept) };
+
+        HistoryIds read = NodeGreeting.Decode(greeting.Encode()).History;
+
+        Assert.Equal([2UL, 3], read.Ended);
+        Assert.Equal(kept, read.Kept);
+    }
+
     [Fact]
     public void Any_flipped_bit_of_a_frame_is_detected()
     {
