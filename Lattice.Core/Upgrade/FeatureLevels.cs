@@ -21,6 +21,9 @@ public static class FeatureLevels
     /// <summary>A cluster with a key gives no backup to a client that would not check it.</summary>
     public const int EncryptedBackups = 7;
 
+    /// <summary>A promotion that loses writes gives the membership tables of applications a version above those of the lost time.</summary>
+    public const int LostSiloVersions = 7;
+
 #if LATTICE_NEXT
     /// <summary>The next version, as built by the tests of upgrades (-p:LatticeNext=true). This version rejects its entries.</summary>
     public const int Newest = 8;

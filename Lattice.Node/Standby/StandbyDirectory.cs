@@ -6,6 +6,7 @@ using Lattice.Core.Histories;
 using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
+using Lattice.Core.Upgrade;
 using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Standby;
@@ -118,7 +119,9 @@ internal sealed class StandbyDirectory(StandbyDevices devices)
             using (FollowedState state = OpenState())
             {
                 // Silos may go on after a planned switch. After any other, their grains may remember writes that are lost.
-                takeover.Apply(state, File.Seal.Promotion.IsComplete ? [] : File.State.Memberships, LostSilos.DeclareDead);
+                byte[][] tables = File.Seal.Promotion.IsComplete ? [] : File.State.Memberships;
+                bool skipsLostVersions = state.Level >= FeatureLevels.LostSiloVersions;
+                takeover.Apply(state, tables, table => LostSilos.DeclareDead(table, skipsLostVersions));
             }
 
             Disk.Directories.Move(followed, devices.Options.StateDirectory);
