@@ -1,7 +1,9 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.Recipes;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
+using Lattice.Protocol.Streams;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -17,6 +19,9 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
     // This silo, after it was added; and the last table that had it.
     private SiloAddress? _self;
     private SiloTable _known = SiloTable.Empty;
+
+    // The last table that had this silo before the cluster lost writes.
+    private SiloTable? _beforeLoss;
 
     /// <summary>Connects, and reads the table. Its record is created with the first silo.</summary>
     public virtual async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default)
@@ -44,6 +49,13 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
     public virtual async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken = default)
     {
         (SiloTable table, _) = await ReadAsync(cancellationToken).ConfigureAwait(false);
+        if (_beforeLoss is not null)
+        {
+            // Orleans ends this process when it gets the table. Silos of version 0.6.0 learn of their death only from the stored one.
+            // This silo has to stop even if that write fails.
+            await ((Task)ChangeAsync(read => read, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         return table.ToData(table.Silos);
     }
 
@@ -92,6 +104,18 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
         );
     }
 
+    /// <summary>Whether this silo has to stop, as far as the client knows without a request.</summary>
+    public async Task<bool> MayHaveSeenLostWritesAsync()
+    {
+        if (_self is null)
+        {
+            return false;
+        }
+
+        ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
+        return IClientHistory.Of(lattice).MayLackWritesOf(_known.History) || _beforeLoss is not null;
+    }
+
     // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion);
 
@@ -120,18 +144,27 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
         await lattice.DeleteAsync(unused, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the table, in which the silos that may have seen lost writes are dead. The next change stores that.</summary>
     private async Task<(SiloTable Table, Expected Stored)> ReadAsync(CancellationToken cancellation)
     {
         ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
+
+        // In this order, the known table is not newer than the record, and the record is not newer than the history.
+        SiloTable known = _known;
         LatticeRecord? record = await lattice.GetAsync(KeyOf(cluster.Value.ClusterId), cancellation: cancellation).ConfigureAwait(false);
-        if (record is null)
+        HistoryIds history = IClientHistory.Of(lattice);
+
+        SiloTable stored = record is null ? SiloTable.Empty : SiloTable.Decode(record.Value.Span);
+
+        // The version shows some losses also where the history does not: with nodes of 0.6.0, or behind an application's own client.
+        if (history.MayLackWritesOf(known.History) || stored.HasGoneBackFrom(known))
         {
-            return (SiloTable.Empty, Expected.Absent);
+            _beforeLoss ??= known;
         }
 
-        var table = SiloTable.Decode(record.Value.Span);
+        SiloTable table = _beforeLoss is { } lost ? stored.In(history).WithDead(lost) : stored.In(history);
         Remember(table);
-        return (table, Expected.Revision(record.Revision));
+        return (table, record is null ? Expected.Absent : Expected.Revision(record.Revision));
     }
 
     private void Remember(SiloTable table)

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Client.Core.Applications;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Orleans.Membership;
 
@@ -24,6 +25,9 @@ internal sealed record SiloTable
     public int Version { get; init; }
 
     public ImmutableArray<SiloRow> Silos { get; init; } = [];
+
+    /// <summary>The history of the Lattice cluster in which the table was written last. 0: unknown, as after a write of 0.6.0.</summary>
+    public ulong History { get; init; }
 
     // Nodes of version 0.6.0 expect the format first.
     public string Record { get; } = RecordTag.Membership.Name;
@@ -73,7 +77,7 @@ internal sealed record SiloTable
     /// <returns>The changed table; null if the table was not lost, but the silo was removed from it.</returns>
     public SiloTable? Restore(SiloTable lost, SiloRow row)
     {
-        if (Id == lost.Id && row.Changed <= Version)
+        if (Id == lost.Id)
         {
             return null;
         }
@@ -81,6 +85,41 @@ internal sealed record SiloTable
         // Silos ignore tables with lower versions than they have seen.
         int version = Math.Max(lost.Version, Version) + 1;
         return this with { Id = NewId(), Version = version, Silos = [.. Silos, row with { Changed = version }] };
+    }
+
+    /// <summary>
+    /// Returns the table as it counts in the cluster's present history. If that lacks writes of the one in which the table was written, all
+    /// its silos are dead, so new ones neither wait for them nor call their grains.
+    /// </summary>
+    public SiloTable In(HistoryIds history) => (history.MayLackWritesOf(History) ? WithDead(this) : this) with { History = history.Id };
+
+    /// <summary>Whether this table was restored to a version before one that was read earlier.</summary>
+    public bool HasGoneBackFrom(SiloTable earlier) => Id == earlier.Id && Version < earlier.Version;
+
+    /// <summary>
+    /// Declares the silos of a table from before a loss of writes dead, because their grains may remember these writes. Those that have
+    /// started in the lost time are added: a silo stops when it reads that it is dead. A repetition changes nothing.
+    /// </summary>
+    public SiloTable WithDead(SiloTable lost)
+    {
+        HashSet<string> addresses = [.. lost.Silos.Select(row => row.Address)];
+        IEnumerable<SiloRow> missing = lost.Silos.ExceptBy(Silos.Select(row => row.Address), row => row.Address);
+        SiloRow[] silos = [.. Silos, .. missing.Where(row => row.Status != SiloStatus.Dead)];
+        int leastVersion = lost.Version + LostSilos.LostVersions;
+        if (Version >= leastVersion && !Array.Exists(silos, HasToDie))
+        {
+            return this;
+        }
+
+        int version = Math.Max(Version + 1, leastVersion);
+        return this with
+        {
+            Id = Id ?? lost.Id,
+            Version = version,
+            Silos = [.. silos.Select(row => HasToDie(row) ? row with { Status = SiloStatus.Dead, Changed = version } : row)],
+        };
+
+        bool HasToDie(SiloRow row) => row.Status != SiloStatus.Dead && addresses.Contains(row.Address);
     }
 
     /// <summary>Removes the dead silos whose rows have not changed since the given time.</summary>

@@ -36,7 +36,8 @@ internal sealed class OrderApplication : IAsyncDisposable
         Action<LatticeGrainStorageOptions>? version = null,
         short silos = 1,
         string? service = null,
-        TimeProvider? time = null
+        TimeProvider? time = null,
+        bool hasOwnMembership = false
     )
     {
         var application = new OrderApplication { Version = version ?? Indexed, Service = service ?? LatticeFixture.NewService() };
@@ -54,7 +55,8 @@ internal sealed class OrderApplication : IAsyncDisposable
                         o.Classes.RemoveWhere(type => type == typeof(OrderGrain) && !application.HostsOrders)
                     ),
             client => client.AddLatticeStreams("events"),
-            silos
+            silos,
+            hasOwnMembership: hasOwnMembership
         );
         return application;
     }

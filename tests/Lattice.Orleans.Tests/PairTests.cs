@@ -19,11 +19,18 @@ public sealed class PairTests
     {
         await using var lattice = new LatticeFixture();
         await lattice.InitializeAsync();
-        using IHost silo = lattice.BuildSilo(silo =>
-            silo.AddLatticeGrainStorage("carts")
-                .UseLatticeReminderService()
-                .AddLatticeGrainDirectory("durable")
-                .AddLatticeStreams("events", o => o.QueueCount = 1, streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly))
+        string service = LatticeFixture.NewService();
+        using IHost silo = lattice.BuildSilo(
+            silo =>
+                silo.AddLatticeGrainStorage("carts")
+                    .UseLatticeReminderService()
+                    .AddLatticeGrainDirectory("durable")
+                    .AddLatticeStreams(
+                        "events",
+                        o => o.QueueCount = 1,
+                        streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
+                    ),
+            service
         );
         IGrainStorage storage = silo.Services.GetRequiredKeyedService<IGrainStorage>("carts");
         IReminderTable reminders = silo.Services.GetRequiredService<IReminderTable>();
@@ -53,6 +60,10 @@ public sealed class PairTests
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("cart", GrainOf(0), cart));
         await storage.ReadStateAsync("cart", GrainOf(0), cart);
         Assert.Equal($"{--rounds}", cart.State!.Item);
+
+        // The former member is dead now.
+        using IHost next = lattice.BuildSilo(_ => { }, service);
+        members = next.Services.GetRequiredService<IMembershipTable>();
         await UseAllAsync();
 
         async Task UseAllAsync()
@@ -105,7 +116,9 @@ public sealed class PairTests
     {
         await using var lattice = new LatticeFixture();
         await lattice.InitializeAsync();
-        await using OrderApplication shop = await OrderApplication.StartAsync(lattice.Client);
+
+        // Lattice's membership table would stop the silo.
+        await using OrderApplication shop = await OrderApplication.StartAsync(lattice.Client, hasOwnMembership: true);
         ILedgerGrain ledger = shop.Cluster.Client.GetGrain<ILedgerGrain>("a");
         await shop["a"].SetAsync(new Order { Code = "X" }, "stream");
         await ledger.AddAsync(new Cart { Reminders = 1 });

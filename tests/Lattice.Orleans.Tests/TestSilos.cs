@@ -20,17 +20,18 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
         Action<ISiloBuilder> silo,
         Action<IClientBuilder>? client = null,
         short silos = 1,
-        string? clusterId = null
+        string? clusterId = null,
+        bool hasOwnMembership = false
     )
     {
         var builder = new TestClusterBuilder(silos);
         (builder.Options.ServiceId, builder.Options.UseTestClusterMembership, builder.Options.ConfigureFileLogging) = (
             service,
-            false,
+            hasOwnMembership,
             false
         );
         builder.Options.ClusterId = clusterId ?? builder.Options.ClusterId;
-        Setups[builder.Properties[Key] = $"{Guid.NewGuid()}"] = new Setup(lattice, silo, client);
+        Setups[builder.Properties[Key] = $"{Guid.NewGuid()}"] = new Setup(lattice, silo, client, hasOwnMembership);
         TestCluster cluster = builder.AddSiloBuilderConfigurator<TestSilos>().AddClientBuilderConfigurator<TestSilos>().Build();
         await cluster.DeployAsync();
         return cluster;
@@ -41,16 +42,20 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
         Setup setup = Setups[siloBuilder.Configuration[Key]!];
         siloBuilder.Services.AddSingleton(setup.Lattice);
         siloBuilder.Configure<ReminderOptions>(o => o.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
-        setup.Silo(siloBuilder.UseLatticeClustering());
+        setup.Silo(setup.HasOwnMembership ? siloBuilder : siloBuilder.UseLatticeClustering());
     }
 
     public void Configure(IConfiguration configuration, IClientBuilder clientBuilder)
     {
         Setup setup = Setups[configuration[Key]!];
         clientBuilder.Services.AddSingleton(setup.Lattice);
-        clientBuilder.UseLatticeClustering();
+        if (!setup.HasOwnMembership)
+        {
+            clientBuilder.UseLatticeClustering();
+        }
+
         setup.Client?.Invoke(clientBuilder);
     }
 
-    private sealed record Setup(ILatticeClient Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client);
+    private sealed record Setup(ILatticeClient Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client, bool HasOwnMembership);
 }
