@@ -153,6 +153,7 @@ public static class LatticeSiloBuilderExtensions
     public static ISiloBuilder UseLatticeClustering(this ISiloBuilder silo, Action<LatticeClusteringOptions>? configure = null)
     {
         silo.Services.AddMembershipTable(configure);
+        silo.Services.AddHostedService<LostWritesWatch>();
         return silo;
     }
 
