@@ -7,14 +7,14 @@ using Lattice.Archive.Targets;
 namespace Lattice.Archive.Buckets;
 
 /// <summary>A container in Azure, reached by the connection string in the environment, or else the default credential.</summary>
-internal sealed class AzureBlobTarget(string account, string container, string prefix) : IArchiveTarget
+internal sealed class AzureBlobTarget(string account, string container, string prefix, BucketVariables variables) : IArchiveTarget
 {
     private const string ConnectionVariable = "AZURE_STORAGE_CONNECTION_STRING";
 
     // As for Azure's command line: the address of the account in a sovereign cloud, or behind a private name.
     private const string EndpointVariable = "AZURE_STORAGE_SERVICE_ENDPOINT";
 
-    private readonly BlobContainerClient _container = Connect(account, container);
+    private readonly BlobContainerClient _container = Connect(account, container, variables);
 
     public async Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation)
     {
@@ -65,25 +65,31 @@ internal sealed class AzureBlobTarget(string account, string container, string p
 
     public void Dispose() { }
 
-    private static BlobContainerClient Connect(string account, string container)
+    private static BlobContainerClient Connect(string account, string container, BucketVariables variables)
     {
         // A fixed version, because the SDK's newest one reaches the regions and emulators later.
         var options = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2024_08_04) { Retry = { MaxRetries = 2 } };
-        if (Environment.GetEnvironmentVariable(ConnectionVariable) is not [_, ..] connection)
+        string suffix = variables.SuffixWith(ConnectionVariable, EndpointVariable) ?? "";
+        if (BucketVariables.Read(ConnectionVariable + suffix) is { } connection)
         {
-            return new BlobContainerClient(new Uri($"{EndpointOf(account)}/{container}"), new DefaultAzureCredential(), options);
+            return RequireAccount(new BlobContainerClient(connection, container, options), ConnectionVariable);
         }
 
-        var client = new BlobContainerClient(connection, container, options);
-        return client.AccountName is null || string.Equals(client.AccountName, account, StringComparison.OrdinalIgnoreCase)
-            ? client
-            : throw new InvalidOperationException($"{ConnectionVariable} is for the account {client.AccountName}, not {account}.");
-    }
+        string endpoint = BucketVariables.Read(EndpointVariable + suffix)?.TrimEnd('/') ?? $"https://{account}.blob.core.windows.net";
+        var client = new BlobContainerClient(new Uri($"{endpoint}/{container}"), new DefaultAzureCredential(), options);
 
-    private static string EndpointOf(string account) =>
-        Environment.GetEnvironmentVariable(EndpointVariable) is [_, ..] endpoint
-            ? endpoint.TrimEnd('/')
-            : $"https://{account}.blob.core.windows.net";
+        // A private name may only look like that of another account.
+        return suffix is "" ? RequireAccount(client, EndpointVariable) : client;
+
+        // Otherwise the addresses of two sites would lead to the same container.
+        BlobContainerClient RequireAccount(BlobContainerClient found, string variable) =>
+            found.AccountName is null or "" || string.Equals(found.AccountName, account, StringComparison.OrdinalIgnoreCase)
+                ? found
+                : throw new InvalidOperationException(
+                    $"{variable}{suffix} is for the account {found.AccountName}, not {account}. "
+                        + $"Set {variables.NameOf(variable)} for that one."
+                );
+    }
 
     private BlobClient Blob(string name) => _container.GetBlobClient(prefix + name);
 }

@@ -8,14 +8,15 @@ internal static class BucketTargets
     public static IArchiveTarget Open(Uri address)
     {
         string[] path = Uri.UnescapeDataString(address.AbsolutePath).Split('/', StringSplitOptions.RemoveEmptyEntries);
+        var variables = new BucketVariables([address.Host, .. path]);
         return new Guarded(
-            new Lazy<IArchiveTarget>(() => address.Scheme == "s3" ? OpenS3(address.Host, path) : OpenAzure(address.Host, path))
+            new Lazy<IArchiveTarget>(() =>
+                address.Scheme == "s3"
+                    ? new S3Target(address.Host, PrefixOf(path), variables)
+                    : new AzureBlobTarget(address.Host, path[0], PrefixOf(path[1..]), variables)
+            )
         );
     }
-
-    private static S3Target OpenS3(string bucket, string[] path) => new(bucket, PrefixOf(path));
-
-    private static AzureBlobTarget OpenAzure(string account, string[] path) => new(account, path[0], PrefixOf(path[1..]));
 
     private static string PrefixOf(IEnumerable<string> folders) => string.Concat(folders.Select(folder => folder + "/"));
 

@@ -5,21 +5,40 @@ using Lattice.Archive.Targets;
 
 namespace Lattice.Archive.Buckets;
 
-/// <summary>A bucket of Amazon S3, or of a store with its API. Region, endpoint and credentials come from the SDK's own settings.</summary>
-internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
+/// <summary>A bucket of Amazon S3, or of a store with its API.</summary>
+internal sealed class S3Target(string bucket, string prefix, BucketVariables variables) : IArchiveTarget
 {
-    // Other stores rarely have a host name for each bucket.
-    private readonly AmazonS3Client _client = new(new AmazonS3Config { ForcePathStyle = HasOwnEndpoint });
+    private readonly S3Clients _clients = new(variables);
 
-    private static bool HasOwnEndpoint =>
-        (Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL_S3") ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL")) is [_, ..];
+    public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
+        _clients.SendAsync(client => CreateAsync(client, name, content, cancellation));
 
-    public async Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation)
+    public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
+        _clients.SendAsync(client => ReadAsync(client, name, cancellation));
+
+    public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+        _clients.SendAsync(client => ListAsync(client, folder, AllKeysOf, cancellation));
+
+    public Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation) =>
+        _clients.SendAsync(client => ListAsync(client, folder, EmptyKeysOf, cancellation));
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) =>
+        _clients.SendAsync(client => client.DeleteObjectAsync(bucket, prefix + name, cancellation));
+
+    public void Dispose() => _clients.Dispose();
+
+    private static IEnumerable<string> AllKeysOf(ListObjectsV2Response page) =>
+        (page.S3Objects ?? []).Select(found => found.Key).Concat(page.CommonPrefixes ?? []);
+
+    private static IEnumerable<string> EmptyKeysOf(ListObjectsV2Response page) =>
+        (page.S3Objects ?? []).Where(found => found.Size == 0).Select(found => found.Key);
+
+    private async Task<bool> CreateAsync(AmazonS3Client client, string name, ArraySegment<byte> content, CancellationToken cancellation)
     {
         using var body = new MemoryStream(content.Array!, content.Offset, content.Count, writable: false);
         try
         {
-            await _client.PutObjectAsync(
+            await client.PutObjectAsync(
                 new PutObjectRequest
                 {
                     BucketName = bucket,
@@ -40,11 +59,11 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
         }
     }
 
-    public async Task<byte[]?> ReadAsync(string name, CancellationToken cancellation)
+    private async Task<byte[]?> ReadAsync(AmazonS3Client client, string name, CancellationToken cancellation)
     {
         try
         {
-            using GetObjectResponse response = await _client.GetObjectAsync(bucket, prefix + name, cancellation);
+            using GetObjectResponse response = await client.GetObjectAsync(bucket, prefix + name, cancellation);
             byte[] content = new byte[response.ContentLength];
             await response.ResponseStream.ReadExactlyAsync(content, cancellation);
             return content;
@@ -55,13 +74,8 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
         }
     }
 
-    public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
-        ListAsync(folder, page => (page.S3Objects ?? []).Select(found => found.Key).Concat(page.CommonPrefixes ?? []), cancellation);
-
-    public Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation) =>
-        ListAsync(folder, page => (page.S3Objects ?? []).Where(found => found.Size == 0).Select(found => found.Key), cancellation);
-
     private async Task<IReadOnlyList<string>> ListAsync(
+        AmazonS3Client client,
         string folder,
         Func<ListObjectsV2Response, IEnumerable<string>> keysOf,
         CancellationToken cancellation
@@ -74,15 +88,11 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
             Delimiter = "/",
         };
         var names = new List<string>();
-        await foreach (ListObjectsV2Response page in _client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellation))
+        await foreach (ListObjectsV2Response page in client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellation))
         {
             names.AddRange(keysOf(page).Select(key => key[request.Prefix.Length..].TrimEnd('/')));
         }
 
         return names;
     }
-
-    public Task DeleteAsync(string name, CancellationToken cancellation) => _client.DeleteObjectAsync(bucket, prefix + name, cancellation);
-
-    public void Dispose() => _client.Dispose();
 }

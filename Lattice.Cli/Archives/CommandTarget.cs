@@ -46,7 +46,16 @@ internal static class CommandTarget
     public static Dictionary<string, string> MissingVariables(IEnumerable<string> lines, string provider, Func<string, string?> ofShell)
     {
         bool IsSet(string name) => !string.IsNullOrEmpty(ofShell(name));
-        bool hasCredentials = OwnCredentials.Any(name => name.StartsWith(provider, StringComparison.Ordinal) && IsSet(name));
+
+        // The variables for one address have a suffix, and are credentials of their own.
+        bool WouldMixCredentials(string name)
+        {
+            string general = name.Split("__")[0];
+            string suffix = name[general.Length..];
+            return !Locations.Contains(general, StringComparer.Ordinal)
+                && OwnCredentials.Any(own => own.StartsWith(provider, StringComparison.Ordinal) && IsSet(own + suffix));
+        }
+
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (string line in lines)
         {
@@ -54,7 +63,7 @@ internal static class CommandTarget
                 line.Split('=', 2, StringSplitOptions.TrimEntries) is [var name, var value]
                 && name.StartsWith(provider, StringComparison.Ordinal)
                 && !IsSet(name)
-                && (!hasCredentials || Locations.Contains(name, StringComparer.Ordinal))
+                && !WouldMixCredentials(name)
             )
             {
                 variables[name] = value is ['"', .., '"'] or ['\'', .., '\''] ? value[1..^1] : value;

@@ -43,4 +43,16 @@ public sealed class ArchiveArgumentTests
 
         Assert.Equal(expected, string.Join(' ', variables.Select(variable => $"{variable.Key}={variable.Value}")));
     }
+
+    [Theory]
+    [InlineData("AWS_PROFILE", "AWS_ACCESS_KEY_ID__WEST AWS_ENDPOINT_URL__WEST")]
+    [InlineData("AWS_PROFILE__WEST", "AWS_ACCESS_KEY_ID AWS_ENDPOINT_URL__WEST")]
+    public void Credentials_of_the_shell_replace_only_those_for_the_same_address(string ofShell, string expected)
+    {
+        string[] file = ["AWS_ACCESS_KEY_ID=east", "AWS_ACCESS_KEY_ID__WEST=west", "AWS_ENDPOINT_URL__WEST=http://127.0.0.1"];
+
+        Dictionary<string, string> variables = CommandTarget.MissingVariables(file, "AWS_", name => name == ofShell ? "set" : null);
+
+        Assert.Equal(expected, string.Join(' ', variables.Keys));
+    }
 }
