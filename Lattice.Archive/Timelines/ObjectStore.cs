@@ -7,7 +7,10 @@ namespace Lattice.Archive.Timelines;
 /// <summary>A target whose requests end in time, and whose objects have numbers as names.</summary>
 public sealed class ObjectStore(IArchiveTarget target, TimeProvider time, CancellationToken cancellation)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    // A request on a dead connection hangs, so it is repeated early. The timeouts grow until a large object passes a slow link.
+    private static readonly TimeSpan ShortestTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(60);
+    private const int TimeoutGrowth = 4;
 
     // The SDKs repeat a request, but not a download that breaks after the response has begun.
     private static readonly TimeSpan DownloadRetryTime = TimeSpan.FromSeconds(2);
@@ -18,6 +21,9 @@ public sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Cancel
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
+    // How long the last answer took. On a slow link, the next part of a snapshot gets enough time at its first attempt.
+    private long _lastAnswerTicks;
 
     internal static long? NumberOf(string name) =>
         long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
@@ -106,17 +112,38 @@ public sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Cancel
         }
     }
 
+    /// <summary>Repeats a request that hangs. Each may take effect twice: a creation then finds its own object.</summary>
     private async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> request)
     {
-        using var deadline = new CancellationTokenSource(Timeout, time);
+        TimeSpan timeout = TimeoutAfter(TimeSpan.FromTicks(Volatile.Read(ref _lastAnswerTicks)));
+        while (true)
+        {
+            try
+            {
+                return await AttemptAsync(request, timeout);
+            }
+            catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
+            {
+                if (timeout == LongestTimeout)
+                {
+                    throw new IOException("The target did not answer in time.", e);
+                }
+            }
+
+            timeout = TimeoutAfter(timeout);
+        }
+    }
+
+    private static TimeSpan TimeoutAfter(TimeSpan taken) =>
+        TimeSpan.FromTicks(Math.Clamp(TimeoutGrowth * taken.Ticks, ShortestTimeout.Ticks, LongestTimeout.Ticks));
+
+    private async Task<T> AttemptAsync<T>(Func<CancellationToken, Task<T>> request, TimeSpan timeout)
+    {
+        using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        try
-        {
-            return await request(either.Token);
-        }
-        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
-        {
-            throw new IOException("The target did not answer in time.", e);
-        }
+        long began = time.GetTimestamp();
+        T answer = await request(either.Token);
+        Volatile.Write(ref _lastAnswerTicks, time.GetElapsedTime(began).Ticks);
+        return answer;
     }
 }
