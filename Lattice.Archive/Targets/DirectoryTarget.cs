@@ -15,19 +15,22 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
     /// </summary>
     public bool SyncsListings { get; init; }
 
+    /// <summary>Opens a directory, and closes it. Tests replace it by a model of the cache of NFS.</summary>
+    public Action<string> OpenFolder { get; init; } = static path => Directory.EnumerateFileSystemEntries(path).GetEnumerator().Dispose();
+
     public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
-        RunAsync(() => Create(name, content), cancellation);
+        RunAsync(name, () => Create(name, content), cancellation);
 
     public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
-        RunAsync(() => IfFound(() => File.ReadAllBytes(Path.Combine(root, name))), cancellation);
+        RunAsync(name, () => IfFound(() => File.ReadAllBytes(Path.Combine(root, name))), cancellation);
 
     public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
-        RunAsync<IReadOnlyList<string>>(() => IfFound(() => List(folder)) ?? [], cancellation);
+        RunAsync<IReadOnlyList<string>>(folder, () => IfFound(() => List(folder)) ?? [], cancellation);
 
     public Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation) =>
-        RunAsync<IReadOnlyList<string>>(() => IfFound(() => ListEmpty(folder)) ?? [], cancellation);
+        RunAsync<IReadOnlyList<string>>(folder, () => IfFound(() => ListEmpty(folder)) ?? [], cancellation);
 
-    public Task DeleteAsync(string name, CancellationToken cancellation) => RunAsync(() => Delete(name), cancellation);
+    public Task DeleteAsync(string name, CancellationToken cancellation) => RunAsync(name, () => Delete(name), cancellation);
 
     public void Dispose() { }
 
@@ -148,6 +151,28 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
         }
     }
 
+    /// <summary>
+    /// NFS remembers for up to a minute that a name is absent, so a node would overlook a seal. Opening a directory makes it ask the server
+    /// whether that has changed, and forget those names (close-to-open consistency). A folder may be such a name too, so the root is first.
+    /// </summary>
+    private void RefreshFoldersAbove(string name)
+    {
+        string folder = root;
+        try
+        {
+            foreach (string next in name.Split('/'))
+            {
+                OpenFolder(folder);
+                folder = Path.Combine(folder, next);
+            }
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // The folder above has just been refreshed, so this one is absent on the server too.
+            RequireRoot();
+        }
+    }
+
     private bool Delete(string name)
     {
         if (File.Exists(Path.Combine(root, name)))
@@ -179,7 +204,7 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
     }
 
     // On a thread of its own, because a network file system may never return.
-    private Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellation) =>
+    private Task<T> RunAsync<T>(string name, Func<T> work, CancellationToken cancellation) =>
         Task
             .Factory.StartNew(
                 () =>
@@ -187,6 +212,7 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
                     try
                     {
                         RequireRoot();
+                        RefreshFoldersAbove(name);
                         return work();
                     }
                     catch (UnauthorizedAccessException e)
