@@ -73,6 +73,28 @@ internal sealed class ArchiveArguments
         };
     }
 
+    /// <summary>
+    /// Opens the archive that a site follows while it is a standby; null if there is none. <c>[standby] source</c> counts only if
+    /// <paramref name="own"/> is the configured target.
+    /// </summary>
+    public OpenArchive? OpenStandbySource(Shell shell, ParseResult parsed, OpenArchive own, string? given)
+    {
+        StandbySettings? configured = own.IsConfigured
+            ? FindSettings(shell, parsed.GetValue<string?>("--config"), isRequired: false)?.Standby
+            : null;
+        if ((given ?? configured?.Source) is not [_, ..] address)
+        {
+            return null;
+        }
+
+        if (TargetAddress.MistakeIn(address) is { } mistake)
+        {
+            throw new CommandFailedException(ExitCodes.Usage, $"The standby's source is not valid: {mistake}");
+        }
+
+        return new OpenArchive(shell, address, parsed.GetValue(KeyFile) ?? configured?.KeyFile ?? "", own.Cancellation);
+    }
+
     /// <summary>Returns <c>[archive] key_file</c>; empty without one, or without a configuration.</summary>
     public static string ConfiguredKeyFile(Shell shell, ParseResult parsed) =>
         FindSettings(shell, parsed.GetValue<string?>("--config"), isRequired: false)?.Archive.KeyFile ?? "";

@@ -11,6 +11,9 @@ internal static class ArchiveCurrency
     // Even an idle cluster writes every minute. The rest allows for restarts and for clocks that differ.
     private static readonly TimeSpan MaxAge = TimeSpan.FromHours(1);
 
+    /// <summary>Whether a cluster still writes an archive that ends at this time.</summary>
+    public static bool IsRecent(ulong endMs, ulong nowMs) => endMs + MaxAge.TotalMilliseconds >= nowMs;
+
     /// <summary>Returns why the archive would not restore the cluster's present data; null if nothing shows that.</summary>
     /// <param name="current">The archive's <see cref="TimelineSelection.Current"/> timelines.</param>
     /// <param name="clusterId">The id of the running cluster that has this target; null: unknown.</param>
@@ -27,7 +30,7 @@ internal static class ArchiveCurrency
             );
         }
 
-        if (own.Max(timeline => timeline.ToMs) is not { } endMs || endMs + MaxAge.TotalMilliseconds >= nowMs)
+        if (own.Max(timeline => timeline.ToMs) is not { } endMs || IsRecent(endMs, nowMs))
         {
             return null;
         }

@@ -23,7 +23,6 @@ internal sealed class OpenArchive : IDisposable
     private readonly IArchiveTarget _target;
     private readonly Lazy<ArchiveKeys> _keys;
     private readonly TransferProgress _progress;
-    private readonly CancellationToken _cancellation;
     private List<TimelineRange>? _all;
     private string? _scratch;
     private DataDirectoryLock? _held;
@@ -33,13 +32,15 @@ internal sealed class OpenArchive : IDisposable
     {
         _keys = new Lazy<ArchiveKeys>(() => ArchiveKeys.Load(keyFile));
         (_shell, Address, _target) = (shell, address, CommandTarget.Open(shell, address));
-        (_progress, _cancellation) = (new TransferProgress(shell, "Replaying"), cancellation);
+        (_progress, Cancellation) = (new TransferProgress(shell, "Replaying"), cancellation);
         Root = new ArchiveRoot(new ObjectStore(_target, TimeProvider.System, cancellation), () => _keys.Value);
     }
 
     public string Address { get; }
 
     public ArchiveRoot Root { get; }
+
+    public CancellationToken Cancellation { get; }
 
     /// <summary>Whether it is the target in the configuration of a cluster.</summary>
     public bool IsConfigured { get; init; }
@@ -135,7 +136,7 @@ internal sealed class OpenArchive : IDisposable
     {
         ArchiveKeys keys = encrypts ? _keys.Value : ArchiveKeys.None;
         using RestoredState state = await RestoreAsync(moment);
-        StateExport.Write(_shell, state, BackupManifest.Of(state), file ?? Exported, _cancellation, keys);
+        StateExport.Write(_shell, state, BackupManifest.Of(state), file ?? Exported, Cancellation, keys);
         return ReplayReport.Of(state);
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Archives;
@@ -84,18 +85,33 @@ internal static class ArchiveCommand
     {
         var archive = new ArchiveArguments();
         var all = new Option<bool>("--all") { Description = "Also read the objects that the last verification has read" };
+        var standbySource = new Option<string?>("--standby-source")
+        {
+            Description = "The other site's archive. A standby of that site has nothing to verify. Default: [standby] source",
+            HelpName = "TARGET",
+        };
         return Complete(
             shell,
             new Command("verify", "Restores the newest moment, compares it with the cluster's digests, and checks the older objects.")
             {
                 archive.At,
                 all,
+                standbySource,
             },
             archive,
             async (parsed, source, json) =>
             {
                 if (parsed.GetValue(archive.At) is not { } atMs)
                 {
+                    using OpenArchive? followed = archive.OpenStandbySource(shell, parsed, source, parsed.GetValue(standbySource));
+                    if (followed is not null && source.OnlyTimeline is null && await IsOfStandbyAsync(source, followed))
+                    {
+                        await shell.Error.WriteLineAsync(
+                            $"lattice: Nothing was verified, because this site is a standby. Its primary writes to {followed.Address}."
+                        );
+                        return ExitCodes.Success;
+                    }
+
                     var verification = new ArchiveVerification(shell, source, report => PrintAsync(shell, report, json))
                     {
                         ReadsAll = parsed.GetValue(all),
@@ -117,6 +133,9 @@ internal static class ArchiveCommand
             }
         );
     }
+
+    private static Task<bool> IsOfStandbyAsync(OpenArchive own, OpenArchive followed) =>
+        StandbyArchives.IsOfStandbyAsync(own.Root, followed.Root, Moment.Of(TimeProvider.System.GetUtcNow()));
 
     /// <summary>An archive has to be verifiable without its cluster, so this never fails.</summary>
     private static async Task<ulong?> AskClusterIdAsync(Shell shell, ParseResult parsed)

@@ -6,6 +6,7 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Client;
+using Lattice.Client.Core.Recipes;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replay;
 using Lattice.EndToEnd.Tests.Applications;
@@ -33,6 +34,8 @@ public sealed class StandbyTests(ITestOutputHelper output)
         load.WaitForMore(300);
         sites.West.Succeed("admin", "split", "1", "--timeout", "120");
         WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        AssertNothingToVerify(sites.East);
+        ulong firstHistory = IClientHistory.Of(client).Id;
 
         Assert.Contains("nothing is lost", Promote(sites.East), StringComparison.Ordinal);
         load.WaitForMore(300);
@@ -49,6 +52,8 @@ public sealed class StandbyTests(ITestOutputHelper output)
         load.WaitForMore(300);
         await load.StopAsync();
 
+        // So the silos of applications go on.
+        Assert.Contains(firstHistory, IClientHistory.Of(client).Kept!);
         foreach (var last in load.History.GroupBy(write => write.Key).Select(writes => writes.Last()))
         {
             Assert.Equal(last.Value, (await client.GetAsync(last.Key))?.Text);
@@ -60,7 +65,24 @@ public sealed class StandbyTests(ITestOutputHelper output)
         sites.West.WaitUntilHealthy(Deadline);
         WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
         Assert.Empty(Directory.GetDirectories(sites.East.DataOf(1), "abandoned-*"));
-        sites.West.Succeed("archive", "verify");
+        Assert.NotEmpty(sites.West.Succeed("archive", "verify"));
+
+        // As the chart's job calls it.
+        string[] archives = ["--from", sites.TargetOf("east"), "--standby-source", sites.TargetOf("west"), "--key-file", sites.KeyFile];
+        AssertNothingToVerify(sites.East, archives);
+
+        // The source of a primary that has lost its archive is sealed.
+        Kill(sites.West);
+        Directory.Delete(sites.TargetOf("west"), recursive: true);
+        Directory.CreateDirectory(sites.TargetOf("west"));
+        Assert.Equal(1, sites.West.Run("archive", "verify").ExitCode);
+
+        static void AssertNothingToVerify(TestCluster standby, params string[] options)
+        {
+            ProcessResult result = standby.Run(["archive", "verify", .. options]);
+            result.AssertSucceeded();
+            Assert.Contains("this site is a standby", result.Errors, StringComparison.Ordinal);
+        }
     }
 
     [Fact]
@@ -101,6 +123,7 @@ public sealed class StandbyTests(ITestOutputHelper output)
         await application.StartAsync();
         Assert.Equal(1, await application.Client.GetGrain<ILedgerGrain>(7).LastAsync());
         Assert.Equal("west", (await client.Etcd.GetAsync("leader"))?.Text);
+        Assert.Empty(IClientHistory.Of(client).Kept!);
         Assert.True(await client.Etcd.PutAsync("leader", "east"u8.ToArray()) > etcdRevision + 1);
 
         NodeProcess returned = sites.West.Start(1);

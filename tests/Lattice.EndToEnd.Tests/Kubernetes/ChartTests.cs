@@ -95,6 +95,16 @@ public sealed class ChartTests
     }
 
     [Fact]
+    public void The_nightly_job_of_a_standby_knows_the_archive_of_the_other_site()
+    {
+        const string Sites = "archive.target=s3://west/lattice,standby.source=s3://east/lattice";
+
+        ProcessResult job = Chart.Helm("template", "lattice", Chart.Folder, "--show-only", "templates/archive-verify.yaml", "--set", Sites);
+
+        Assert.Matches(@"- --standby-source\s+- ""s3://east/lattice""", job.Output);
+    }
+
+    [Fact]
     public void An_API_server_accepts_all_options_and_the_change_from_the_released_manifest()
     {
         using var nodes = new EtcdNodes();

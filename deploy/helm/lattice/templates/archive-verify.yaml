@@ -31,6 +31,10 @@ spec:
                 - verify
                 - --from
                 - {{ quote .Values.archive.target }}
+                {{- with (.Values.standby).source }}
+                - --standby-source
+                - {{ quote . }}
+                {{- end }}
                 {{- if .Values.archive.encrypted }}
                 - --key-file
                 - /run/secrets/lattice/archive.key
