@@ -46,6 +46,9 @@ internal sealed class ClusterRecords
     /// <summary>The protections that every node needs.</summary>
     public SystemValue Protections => _protections.Current;
 
+    /// <summary>Revision of the last change of the <see cref="OperatorRecords"/>.</summary>
+    public ulong OperatorRevision => Math.Max(Volatile.Read(ref _catalogRevision), Tokens.Revision);
+
     /// <inheritdoc cref="SystemRecordIndex.PausedHistory"/>
     public ulong PausedHistory => Volatile.Read(ref _pausedHistory);
 
@@ -69,7 +72,7 @@ internal sealed class ClusterRecords
             return null;
         }
 
-        _catalogRevision = revision;
+        Volatile.Write(ref _catalogRevision, revision);
         return SystemRecord.Read(state, SystemCatalog.Key, static v => SystemCatalog.Decode(v));
     }
 

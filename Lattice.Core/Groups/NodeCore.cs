@@ -67,13 +67,15 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);
         _wallClock = new ClusterWallClock(options.Node, devices.Time);
-        History = new NodeHistory(LoadHistory(devices), _identity, devices, options.DataDirectory, () => _replicas!.All);
+        _writer = devices.Writer ?? new LeaderWriter();
+        Func<Replica[]> replicas = () => _replicas!.All;
+        var guard = new MajorityGuard(_records, replicas, devices.Time);
+        History = new NodeHistory(LoadHistory(devices), _identity, devices, options.DataDirectory, guard, replicas);
         PeerHistories = new PeerHistories(History, options, devices);
-        _histories = new HistoryController(History, PeerHistories, _records, options, devices);
-        _historyRecord = new HistoryRecorder(History);
+        _histories = new HistoryController(History, PeerHistories, new UnusedElection(History, replicas), _records, options, devices);
+        _historyRecord = new HistoryRecorder(History, _records, _writer, devices);
         _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _wallClock, _histories);
         _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
-        _writer = devices.Writer ?? new LeaderWriter();
         _moves = new SlotMoves(devices.Writer, _scheduler, _tickSignal);
         _cleanup = new TransactionCleanup(
             () => new NodeTransactionGroups(_records, _writer, _tickSignal, devices.Random),
@@ -287,6 +289,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Space.Look();
         Stall.Tick(_ticksUntilNext, _logDiskFull);
         Strangers.ThrowIfOutvoted(Identity.ClusterId);
+        History.Tick(AwaitsArchive);
         _histories.Tick();
         Replica[] replicas = _replicas.All;
         int ticks = _ticks.Tick(replicas);
@@ -478,7 +481,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         // Peers take a history as proof that the cluster has reached that level.
         if (History.Own is not null || _records.Level.Level >= FeatureLevels.Oldest)
         {
-            _historyRecord.Tick(system, Catalog.ClusterId);
+            _historyRecord.Tick(system);
         }
 
         if (_records.Level.Level > Identity.Level)

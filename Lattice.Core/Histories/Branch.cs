@@ -26,9 +26,20 @@ public sealed record Branch(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPromotion { get; init; }
 
-    /// <summary>Whether it has every acknowledged write of its parent. Only a planned switch proves that.</summary>
+    /// <summary>Whether it has every acknowledged write of its parent. A planned switch and a continuation have.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsComplete { get; init; }
+
+    /// <summary>
+    /// Whether the parent's majority has begun it, to go on beside a history that would have ended the parent. It cuts no log, so every
+    /// node of the parent enters it as it is.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsContinuation => Participants.Length == 0 && Points.Length == 0;
+
+    /// <summary>Of a continuation: the members that have begun that other history, with the incarnations that this one knows.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Member[]? Rivals { get; init; }
 
     public BranchPoint? PointOf(uint group) => Array.Find(Points, point => point.Group == group);
 

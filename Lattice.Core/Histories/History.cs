@@ -80,6 +80,23 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
         && Array.Exists(Beyond(other), branch => branch.IsPromotion && !other.Ends(branch.Id))
         && (Ends(other.Id) || !Array.Exists(other.Beyond(this), branch => branch.IsPromotion));
 
+    /// <summary>Whether a majority has continued, without any recovery, the history that another one has left.</summary>
+    internal bool HasOutlasted(History? other) =>
+        Beyond(other) is [var first, ..] own && Array.TrueForAll(own, branch => branch.IsContinuation) && other?.Ends(first.Parent) == true;
+
+    /// <summary>Returns the history with which the majority of this one goes on. It is unrelated to the rival.</summary>
+    /// <param name="members">The configuration of the system group.</param>
+    /// <param name="groups">All groups.</param>
+    internal History ContinueBeside(History rival, Configuration members, uint[] groups, ulong nowMs, Random random)
+    {
+        IEnumerable<Member> rivals =
+            from participant in rival.Beyond(this).First(branch => !branch.IsContinuation).Participants
+            where members.Incarnations.ContainsKey(participant.Node)
+            select new Member(participant.Node, members.Incarnations[participant.Node]);
+        var branch = new Branch(NewBranchId(random), Id, nowMs, IsRestore: false, Participants: [], Absent: [], Points: [], groups);
+        return Continue(branch with { IsComplete = true, Rivals = [.. rivals] }, replaced: []);
+    }
+
     /// <summary>Returns the history that a standby begins on a state of this one.</summary>
     /// <param name="ends">Where the state ends.</param>
     /// <param name="replaced">The history of the primary, if the standby has not reached it.</param>

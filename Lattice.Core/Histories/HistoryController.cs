@@ -11,6 +11,7 @@ namespace Lattice.Core.Histories;
 internal sealed class HistoryController(
     NodeHistory own,
     PeerHistories peers,
+    UnusedElection unused,
     ClusterRecords records,
     NodeCoreOptions options,
     NodeDevices devices
@@ -62,6 +63,7 @@ internal sealed class HistoryController(
             }
 
             HistoryReport report = peers.Read(message);
+            unused.Consider(report);
             bool isOfSurvey = message.Context != 0 && History.Match(own.Id, report.Id) && report.Successor is null;
             if (message.Kind == MessageKind.HistoryReply)
             {

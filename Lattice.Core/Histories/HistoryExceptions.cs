@@ -2,10 +2,15 @@ namespace Lattice.Core.Histories;
 
 /// <summary>The node has met a later history. Its replicas have stopped, and the next opening of its data tries to join.</summary>
 public sealed class HistoryEndedException(History successor)
-    : Exception($"The cluster was {NameCause(successor)} without this node, and has continued with the history {successor}.")
+    : Exception($"The cluster {NameCause(successor)} without this node, and has continued with the history {successor}.")
 {
     private static string NameCause(History successor) =>
-        successor.Branches is [.., { IsPromotion: true }] ? "promoted on another site" : "restored or recovered";
+        successor.Branches switch
+        {
+            [.., { IsPromotion: true }] => "was promoted on another site",
+            [.., { IsContinuation: true }] => "has kept its majority",
+            _ => "was restored or recovered",
+        };
 }
 
 /// <summary>The node cannot join the history that has ended its own. The message has the remedy.</summary>

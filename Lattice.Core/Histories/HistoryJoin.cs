@@ -59,6 +59,16 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
             throw DescribeTakeover();
         }
 
+        if (Missed is null && known.Successor!.HasOutlasted(known.Own))
+        {
+            throw new AbandonedHistoryException(
+                $"Node {node.Node} has the data of an abandoned history. An election was forced on it, but the majority of the nodes has "
+                    + $"gone on with the history {known.Successor}. The node had no write since that election, keeps its data, and does "
+                    + $"not start with it. To join the running cluster, move {directory} aside and start the node. If it was removed, "
+                    + $"also run 'lattice admin add-node {node.Node} ADDRESS'."
+            );
+        }
+
         if (FindObstacle() is { } obstacle)
         {
             throw new AbandonedHistoryException(
@@ -77,9 +87,8 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
         return joined;
     }
 
-    private static string NameOf(uint group) => group == SystemCatalog.Group ? "the access tokens or the catalog" : $"group {group}";
-
-    private static bool IsWrite(uint group, Entry entry)
+    /// <summary>Whether an entry may change what clients or operators have stored.</summary>
+    public static bool IsWrite(uint group, Entry entry)
     {
         if (entry.Kind != EntryKind.Command)
         {
@@ -88,6 +97,8 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
 
         return EntryPayload.Decode(entry.Data).Batches.Any(batch => group != SystemCatalog.Group || OperatorRecords.AreIn(batch.Span));
     }
+
+    private static string NameOf(uint group) => group == SystemCatalog.Group ? "the access tokens or the catalog" : $"group {group}";
 
     /// <summary>A system group that has kept its leader may have added this node after the survey.</summary>
     private bool Expects(Branch branch) =>

@@ -11,6 +11,7 @@ internal sealed class NodeHistory(
     NodeIdentityFile identity,
     NodeDevices devices,
     string directory,
+    MajorityGuard guard,
     Func<Replica[]> replicas
 ) : INodeHistory
 {
@@ -20,6 +21,9 @@ internal sealed class NodeHistory(
     private volatile History? _offered;
     private volatile bool _hasEntries;
 
+    // A later history that has not ended this node's own, as long as no continuation is recorded.
+    private volatile Challenge? _challenge;
+
     public History? Own => _known.Own;
 
     /// <summary>0 without a history.</summary>
@@ -28,6 +32,9 @@ internal sealed class NodeHistory(
     public bool HasEnded => _known.Successor is not null;
 
     public bool IsChanging => HasEnded || _offered is not null;
+
+    /// <summary>The later history beside which the majority is to record a continuation; null if there is none.</summary>
+    public History? Rival => _challenge is { Verdict: Verdict.GoesOn } challenge && !IsChanging ? challenge.Later : null;
 
     // The leader of a bootstrap has entries without having received any.
     private bool IsEmpty => !_hasEntries && Array.TrueForAll(replicas(), replica => replica.Status.LastIndex == 0);
@@ -67,7 +74,7 @@ internal sealed class NodeHistory(
         }
     }
 
-    /// <summary>Takes the history from the system group's record: the first one of a cluster, or that of a backup.</summary>
+    /// <summary>Takes the history from the system group's record: the first one, that of a backup, or a continuation.</summary>
     public void UseRecorded(History recorded)
     {
         lock (_gate)
@@ -76,6 +83,10 @@ internal sealed class NodeHistory(
             {
                 _known = _known with { Own = recorded };
                 devices.Transport.UseHistory(recorded.Id);
+            }
+            else if (!IsChanging && IsContinuation(recorded))
+            {
+                _offered = recorded;
             }
         }
     }
@@ -96,7 +107,7 @@ internal sealed class NodeHistory(
             }
             else if (endsOwn)
             {
-                _known = _known with { Successor = other };
+                Face(other);
             }
             else
             {
@@ -105,6 +116,33 @@ internal sealed class NodeHistory(
         }
 
         devices.Scheduler.QuiescenceEnded();
+    }
+
+    /// <summary>Ends the node's history in favour of an unrelated one, unless the node has entered another since.</summary>
+    public void GiveWay(ulong own, History other)
+    {
+        lock (_gate)
+        {
+            if (Id == own && !IsChanging)
+            {
+                _known = _known with { Successor = other };
+            }
+        }
+
+        devices.Scheduler.QuiescenceEnded();
+    }
+
+    /// <summary>Ends the node's history if the majority that has kept it from ending is gone. Called by the thread of the ticks.</summary>
+    public void Tick(bool awaitsArchive)
+    {
+        lock (_gate)
+        {
+            guard.Tick(awaitsArchive);
+            if (_challenge is { } challenge && !IsChanging)
+            {
+                Face(challenge.Later);
+            }
+        }
     }
 
     /// <summary>Writes the changes to the disk, and enters an offered history. Called by the thread of the ticks.</summary>
@@ -126,6 +164,7 @@ internal sealed class NodeHistory(
                 }
 
                 _offered = null;
+                _challenge = enters ? null : _challenge;
                 identity.UseHistory(Id);
                 return true;
             }
@@ -136,9 +175,34 @@ internal sealed class NodeHistory(
         }
     }
 
+    /// <summary>Decides about a history that descends from the node's own, or replaces it.</summary>
+    private void Face(History later)
+    {
+        if (_offered is not null && IsContinuation(_offered) && !later.Ends(_offered.Id) && !later.HasTakenOverFrom(_offered))
+        {
+            // The majority has decided. The next meeting finds the two histories unrelated.
+            return;
+        }
+
+        long metAt = _challenge?.MetAt ?? devices.Time.GetTimestamp();
+        Verdict verdict = guard.Judge(Report(), later, metAt);
+        if (verdict == Verdict.Ends)
+        {
+            _known = _known with { Successor = later };
+        }
+        else
+        {
+            _challenge = new Challenge(later, verdict, metAt);
+        }
+    }
+
+    private bool IsContinuation(History other) => other.Since(Id)?.All(branch => branch.IsContinuation) == true;
+
     private bool HasTakenPartIn(History other)
     {
         var self = new Member(identity.Identity.Node, identity.Identity.Incarnation);
-        return other.Since(Id)?.All(branch => branch.Participants.Contains(self)) == true;
+        return other.Since(Id)?.All(branch => branch.IsContinuation || branch.Participants.Contains(self)) == true;
     }
+
+    private sealed record Challenge(History Later, Verdict Verdict, long MetAt);
 }

@@ -73,15 +73,28 @@ internal sealed partial class OtherHistories : PeriodicService
         }
     }
 
-    /// <summary>Describes the members that a recovery has left behind, and of which this process has heard nothing.</summary>
-    public IEnumerable<string> FindMissing(Configuration cluster, Func<int, bool> isAlive) =>
-        from branch in _host.History.Own?.Branches.TakeLast(1) ?? []
-        from node in branch.Absent
-        where cluster.IsMember(node) && !cluster.IsVoter(node) && !isAlive(node)
-        where !_host.PeerHistories.HasOther(node) && !_host.PeerHistories.Shares(node)
-        select $"Node {node} has missed the {NameOf(branch)} at {Moment.Text(branch.BeganMs)}, and may have writes that the cluster lacks. "
-            + $"Start it. If it ends with exit code 65, 'lattice admin export-abandoned {node}' on its machine prints them."
-            + UnwantedRecovery;
+    /// <summary>Describes the members that may have another history, and of which this process has heard nothing.</summary>
+    public IEnumerable<string> FindMissing(Configuration cluster, Func<int, bool> isAlive)
+    {
+        if (_host.History.Own?.Branches is not [.., var last])
+        {
+            return [];
+        }
+
+        IEnumerable<string> absent =
+            from node in last.Absent
+            where cluster.IsMember(node) && !cluster.IsVoter(node) && IsSilent(node)
+            select DescribeAbsent(node, last);
+
+        // An emptied node has another incarnation.
+        IEnumerable<string> rivals =
+            from member in last.Rivals ?? []
+            where cluster.Accepts(member.Node, member.Incarnation) && IsSilent(member.Node)
+            select DescribeSilentRival(member.Node);
+        return absent.Concat(rivals);
+
+        bool IsSilent(int node) => !isAlive(node) && !_host.PeerHistories.HasOther(node) && !_host.PeerHistories.Shares(node);
+    }
 
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
@@ -98,13 +111,23 @@ internal sealed partial class OtherHistories : PeriodicService
 
     private static string NameOf(Branch branch) => branch.IsRestore ? "restore" : "forced election";
 
+    private static string DescribeAbsent(int node, Branch branch) =>
+        $"Node {node} has missed the {NameOf(branch)} at {Moment.Text(branch.BeganMs)}, and may have writes that the cluster lacks. "
+        + $"Start it. If it ends with exit code 65, 'lattice admin export-abandoned {node}' on its machine prints them."
+        + UnwantedRecovery;
+
+    private static string DescribeSilentRival(int node) =>
+        $"Node {node} has begun another history with a forced election or a restore, and may serve other data than this majority. "
+        + "Choose one. Back up the nodes of the other one, stop them, move their data directories aside, and start them again. "
+        + $"If node {node} is lost, run 'lattice admin remove-node {node}'.";
+
     private static string DescribeAbandoned(int node) =>
         $"Node {node} cannot join, or has stopped while it tried: its data is of a history that the cluster has left. "
         + $"On its machine, 'lattice admin export-abandoned {node}' prints the records that only it has. "
         + "Save them, move its data directory aside, and start it.";
 
     private static string DescribeRivals(HistoryReport own, HistoryReport other) =>
-        $"Node {other.Sender.Node} has another history than node {own.Sender.Node}, and neither continues the other. "
+        $"Node {other.Sender.Node} has another history than node {own.Sender.Node}, and neither ends the other. "
         + $"{Describe(other, own.Own)} {Describe(own, other.Own)} Choose one. Back up the nodes of the other one, stop them, "
         + "move their data directories aside, and start them again.";
 
@@ -114,6 +137,12 @@ internal sealed partial class OtherHistories : PeriodicService
         if (node.Own?.Beyond(rival) is not [var branch, ..])
         {
             return $"{name} has {CountEntries(node, since: null)} log entries in its data groups.";
+        }
+
+        if (branch.IsContinuation)
+        {
+            Branch? parting = rival?.Beyond(node.Own).FirstOrDefault();
+            return $"{name} has kept its majority, and has added {CountEntries(node, parting)} log entries to its data groups.";
         }
 
         return $"{name} began with a {NameOf(branch)} at {Moment.Text(branch.BeganMs)}, "
@@ -127,8 +156,13 @@ internal sealed partial class OtherHistories : PeriodicService
             .ToString("N0", CultureInfo.InvariantCulture);
 
     /// <summary>Whether the node leaves its history by itself when it hears of this one.</summary>
-    private bool IsOnItsWay(HistoryReport other) =>
-        other.Successor is not null || other.IsEmpty || (_host.History.Own is { } own && other.IsEndedBy(own, _host.Catalog.ClusterId));
+    private bool IsOnItsWay(HistoryReport other) => other.Successor is not null || other.IsEmpty || IsEndedByOwn(other);
+
+    /// <summary>No node ends a history that has removed it.</summary>
+    private bool IsEndedByOwn(HistoryReport other) =>
+        _host.History.Report() is { Own: { } own } self
+        && other.IsEndedBy(own, _host.Catalog.ClusterId)
+        && !other.Removed.Contains(self.Sender.Node);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
     private partial void LogOtherHistory(string problem);

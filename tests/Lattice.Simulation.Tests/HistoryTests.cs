@@ -99,6 +99,82 @@ public sealed class HistoryTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    public void A_forced_node_without_a_write_gives_way_to_the_majority_that_has_later_writes(int seed)
+    {
+        ForceByMistake(seed, value: null);
+        Write("majority");
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Start(3);
+
+        Await("the forced node stops", () => _cluster[3].IsAbandoned);
+        Write("later");
+        AwaitVoters("later", 1, 2);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_majority_with_later_writes_and_a_forced_node_with_its_own_both_go_on_also_after_a_restart(int seed)
+    {
+        ForceByMistake(seed, "forced");
+        Write("majority");
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Start(3);
+        _clock.RunUntil(_clock.Now + Timeout);
+        Stop(1, 2);
+        Start(1, 2);
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        AwaitVoters("majority", 1, 2);
+        AwaitVoters("forced", 3);
+        Assert.Equal(HistoryOf(3)!.Id, Assert.Single(_cluster[1].Process!.Core.PeerHistories.Others).Report.Id);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_removed_node_ends_no_history_even_if_that_has_no_majority_at_the_moment(int seed)
+    {
+        ForceByMistake(seed, value: null);
+        Remove(3);
+        Stop(1, 2);
+
+        Start(3, 1);
+        _clock.RunUntil(_clock.Now + Timeout);
+        Assert.False(_cluster[1].IsAbandoned || _cluster[3].IsAbandoned);
+        Start(2);
+
+        Await("the removed node stops", () => _cluster[3].IsAbandoned);
+        Write("later");
+        AwaitVoters("later", 1, 2);
+    }
+
+    [Fact]
+    public void A_running_majority_without_later_writes_joins_the_forced_node()
+    {
+        ForceByMistake(seed: 1, "forced");
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Start(3);
+
+        AwaitVoters("forced", 1, 2, 3);
+    }
+
+    [Fact]
+    public void A_promotion_ends_a_majority_with_later_writes()
+    {
+        ClusterHistory first = Begin(seed: 1);
+        GroupEnd[] ends = [.. _cluster.Groups.Select(group => new GroupEnd(group, default, 0, 0))];
+        ClusterHistory promoted = first.Promote([new Member(1, 1)], ends, [], isComplete: false, nowMs: 0, new Random(1));
+        _cluster.HasOneHistory = false;
+
+        _cluster[1].Process!.Enter(() => _cluster[1].Process!.Core.History.Meet(promoted));
+
+        Await("all stop", () => _cluster.Machines.All(machine => machine.IsAbandoned));
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
     public void A_restore_of_all_nodes_begins_a_history_and_that_of_one_node_does_not(int seed)
     {
         ClusterHistory first = Begin(seed);
@@ -284,13 +360,45 @@ public sealed class HistoryTests
         return HistoryOf(1)!;
     }
 
-    private ClusterHistory Force(int node, string value)
+    /// <summary>Node 3 is forced to lead and switched off. Nodes 1 and 2 go on.</summary>
+    private void ForceByMistake(int seed, string? value)
+    {
+        Begin(seed);
+        Stop(1, 2, 3);
+        Force(3, value);
+        Stop(3);
+        Start(1, 2);
+        AwaitVoters("held by all", 1, 2);
+    }
+
+    private void Remove(int node)
+    {
+        foreach (uint group in _cluster.Groups)
+        {
+            // A leader changes no members before its first entry is committed, or while it hands over.
+            _clock.RunUntil(_clock.Now + Timeout);
+            _cluster.LeaderOf(group, out int leader);
+            _cluster.Do(leader, group, replica => replica.Raft.ProposeConfiguration(ConfigurationChange.Remove(node), out _));
+            Await("it is removed", () =>
+                _cluster.LeaderOf(group, out _)?.Configuration is { IsJoint: false } now && now.Removed.Contains(node)
+            );
+        }
+
+        _clock.RunUntil(_clock.Now + Timeout);
+    }
+
+    /// <summary>Forces an election, and then writes the value unless it is null.</summary>
+    private ClusterHistory Force(int node, string? value)
     {
         _cluster.ForgetHistory();
         Start(node);
         _cluster.Groups.ToList().ForEach(group => _cluster.Do(node, group, replica => replica.Raft.ForceRecovery()));
-        Write(value);
-        AwaitVoters(value, node);
+        if (value is not null)
+        {
+            Write(value);
+        }
+
+        AwaitVoters(value ?? "held by all", node);
 
         // The monitor compares all replicas, also those that have not heard of this election yet.
         _cluster.HasOneHistory = false;

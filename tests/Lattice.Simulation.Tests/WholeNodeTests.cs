@@ -105,7 +105,13 @@ public sealed class WholeNodeTests
     {
         string output = await PassAsync(SeedBatch.OfRange(Mode.Disasters, first: 1, count: 16));
 
-        string[] cases = ["acknowledged writes that only an export has", "disasters with a restore", "returns that reach only the archive"];
+        string[] cases =
+        [
+            "acknowledged writes that only an export has",
+            "disasters with a restore",
+            "returns that reach only the archive",
+            "majorities that went on",
+        ];
         Assert.All(cases, name => Assert.Contains($"histories: {name}", output, StringComparison.Ordinal));
     }
 

@@ -20,6 +20,10 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
     private Machine[] _left = [];
     private Machine[] _lost = [];
 
+    // Whether the lost nodes have run without any contact to the new history.
+    private bool _haveRunAlone;
+    private History? _forced;
+
     /// <summary>For each node, the time from which the cluster itself has to keep what the node acknowledges.</summary>
     public Dictionary<int, long> KnowsSince { get; } = [];
 
@@ -47,7 +51,8 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
         ChooseLostNodes();
         Array.ForEach(_lost, lost => Array.ForEach(_left, left => Cut(lost, left)));
         await _cluster.DelayAsync(random.Pick([0, 300, 4_000]));
-        Array.ForEach(random.Chance(0.7) ? _lost : [], Stop);
+        _haveRunAlone = !random.Chance(0.7);
+        Array.ForEach(_haveRunAlone ? [] : _lost, Stop);
         await PrepareRemainingNodesAsync();
         writers.Idle.ExceptWith(_left.Select(machine => machine.Id));
         if (random.Chance(0.3))
@@ -101,6 +106,7 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
             await TryForceAsync(_left[0]);
         } while (!_cluster.Groups.All(IsLedByRemainingNode));
 
+        _forced = silos.Find(_left[0].Id)!.Host.History.Own;
         NoteKnowledge(_left);
         await _cluster.DelayAsync(random.Pick([0, 5_000]));
         if (random.Chance(0.6))
@@ -150,6 +156,7 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
         bool learnsFromArchive = WaitForArchive is not null && Restore is null && history is null or { Branches: [_, ..] };
         await (learnsFromArchive ? WaitForArchive!(history) : Task.CompletedTask);
         _cluster.Coverage.Count($"histories: returns that reach {(learnsFromArchive ? "only the archive" : "nothing")}");
+        _haveRunAlone |= !learnsFromArchive;
         Array.ForEach(_lost, Start);
         await _cluster.DelayAsync(ContactMs);
         NoteKnowledge(learnsFromArchive ? _lost : []);
@@ -225,7 +232,28 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
     private bool IsLedByRemainingNode(uint group) =>
         _left.Any(machine => machine.Process?.Core.Find(group)?.Status is { Role: RaftRole.Leader } led && led.Applied.Term == led.Term);
 
-    private void NoteKnowledge(Machine[] machines) => Array.ForEach(machines, machine => KnowsSince.TryAdd(machine.Id, _cluster.Clock.Now));
+    private void NoteKnowledge(Machine[] machines)
+    {
+        if (_lost.Any(lost => lost.Process?.Core.History.Own?.HasOutlasted(_forced) == true))
+        {
+            AcceptContinuation();
+            return;
+        }
+
+        Array.ForEach(machines, machine => KnowsSince.TryAdd(machine.Id, _cluster.Clock.Now));
+    }
+
+    /// <summary>Both histories acknowledge writes then, and those of one end up in a backup.</summary>
+    private void AcceptContinuation()
+    {
+        if (!_haveRunAlone)
+        {
+            throw new SimulationFailure("The lost nodes have reached the new history since their start, and go on with the former one.");
+        }
+
+        _cluster.Coverage.Count("histories: majorities that went on");
+        KnowsSince.Clear();
+    }
 
     private void Cut(Machine one, Machine other)
     {

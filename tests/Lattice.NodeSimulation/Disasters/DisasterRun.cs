@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Core.Replay;
+using Lattice.Core.Replication;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Archives;
 using Lattice.NodeSimulation.Nodes;
@@ -11,7 +12,8 @@ namespace Lattice.NodeSimulation.Disasters;
 
 /// <summary>
 /// One cluster of whole nodes through several disasters. After each, every acknowledged write has to be in the cluster, or in the export
-/// of a node that has kept its data. A node that knew of the new history may only have acknowledged writes that the cluster has.
+/// of a node that has kept its data. A node that knew of the new history may only have acknowledged writes that the cluster has, unless
+/// it is of a majority that has gone on.
 /// </summary>
 internal sealed class DisasterRun
 {
@@ -96,6 +98,7 @@ internal sealed class DisasterRun
     /// <summary>The operator follows the messages of the nodes that do not start, and repeats an election that was not completed.</summary>
     private async Task RepairAsync(Disaster disaster)
     {
+        var rivals = new RivalHistories(_cluster);
         for (int looks = 1; ; looks++)
         {
             _cluster.Machines.Where(machine => machine.IsAbandoned).ToList().ForEach(ExportAndEmpty);
@@ -109,6 +112,7 @@ internal sealed class DisasterRun
             }
 
             _cluster.Trace.Line(0, $"OPERATOR sees {view.Health}: {string.Join(" ", view.Problems)}");
+            Array.ForEach(rivals.ChooseLosers(view), BackUpAndEmpty);
             if (!view.HasMajority && looks % 40 == 0)
             {
                 _cluster.Coverage.Count("repairs: elections forced");
@@ -129,7 +133,22 @@ internal sealed class DisasterRun
             _exported.UnionWith(data.LaterRecords().Select(found => Encoding.UTF8.GetString(found.Key.Span)));
         }
 
-        _cluster.Trace.Line(machine.Id, $"OPERATOR exports its records, and empties it");
+        Empty(machine);
+    }
+
+    private void BackUpAndEmpty(Machine machine)
+    {
+        ICollection<Replica> replicas = machine.Process!.Core.Replicas;
+        IEnumerable<string> keys = _writers.Acknowledged.Select(write => write.Key);
+        _exported.UnionWith(keys.Where(key => replicas.Any(replica => replica.Loop.State.Get(key) is not null)));
+        machine.KeptDown = true;
+        _cluster.ProcessDied(machine, "stopped by the operator");
+        Empty(machine);
+    }
+
+    private void Empty(Machine machine)
+    {
+        _cluster.Trace.Line(machine.Id, $"OPERATOR has saved its records, and empties it");
         machine.ProcessDied();
         machine.Wipe();
         machine.KeptDown = false;
