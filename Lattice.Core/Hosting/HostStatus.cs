@@ -50,6 +50,9 @@ public sealed record HostStatus
     /// <summary>Whether the node rejects writes because its volume is full.</summary>
     public bool DiskFull { get; init; }
 
+    /// <summary>Whether even the reserve is used up, so that the log or the state cannot be written.</summary>
+    public bool CannotWrite { get; init; }
+
     /// <summary>How long the log's disk has not completed a flush; zero unless that is several election timeouts.</summary>
     public TimeSpan LogStall { get; init; }
 

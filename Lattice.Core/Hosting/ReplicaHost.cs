@@ -313,6 +313,7 @@ public sealed class ReplicaHost : IAsyncDisposable
             SyncTime = _runtime.LogObserver.SyncTime,
             DroppedFrames = Core.DroppedFrames,
             DiskFull = Core.DiskFull,
+            CannotWrite = !Core.CanWrite,
             LogStall = Core.Stall.Duration,
             OlderPeers = Array.ConvertAll(Core.OlderPeers.All, OlderPeers.Describe),
             Strangers = [.. Core.Strangers.All.Keys.Order()],

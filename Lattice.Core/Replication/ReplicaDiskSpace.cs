@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replication;
@@ -73,17 +72,20 @@ internal sealed class ReplicaDiskSpace(uint group, ReplicaSettings settings, IRe
     public bool MayUseReserve(ReadOnlySpan<byte> batch)
     {
         var command = new ParsedCommand();
+        bool hasSpaceForDeletions = group == SystemCatalog.Group || context.HasSpaceForDeletions;
         bool isAdmitted = WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader);
         for (int i = 0; isAdmitted && i < reader.Count; i++)
         {
             isAdmitted = reader.TryRead(command);
             foreach (ref readonly ParsedOperation operation in command.Operations)
             {
-                isAdmitted &= MayUseReserve(operation.Kind, batch[operation.Key]);
+                ReadOnlySpan<byte> key = batch[operation.Key];
+                bool isOfDeletion = DiskReserve.Admits(operation.Kind, key);
+                isAdmitted &= IsOfOperator(key, reader.IsInternal) || (isOfDeletion && hasSpaceForDeletions);
             }
         }
 
-        return isAdmitted && (group == SystemCatalog.Group ? context.CanWrite : context.HasSpaceForDeletions);
+        return isAdmitted && context.CanWrite;
     }
 
     /// <summary>Allows further transfers after a while. Called at every tick of a leader.</summary>
@@ -105,14 +107,18 @@ internal sealed class ReplicaDiskSpace(uint group, ReplicaSettings settings, IRe
         _ticks = 0;
     }
 
+    /// <summary>Applications of version 0.2.0 may keep their grain states beside those of Lattice's own grains.</summary>
+    private static bool IsOfApplication(ReadOnlySpan<byte> key) =>
+        key.StartsWith("grains/"u8) && !key.StartsWith("grains/operations/"u8) && !key.StartsWith("grains/incidents/"u8);
+
     /// <summary>
-    /// Without the membership, nodes that have restarted would not find each other, and could not even pass deletes on. Without the pause,
-    /// a standby could not take over without a loss.
+    /// Whether an operator may need a record to get out. The system group has the members, tokens and operations. In a data group, a
+    /// standby takes over with the pause, a backup needs the barrier, and a move is cancelled in the slot table, whose key is empty.
     /// </summary>
-    private bool MayUseReserve(OperationKind kind, ReadOnlySpan<byte> key) =>
-        DiskReserve.Admits(kind, key)
-        || key.SequenceEqual(SystemKeys.Pause)
-        || (group == SystemCatalog.Group && key.SequenceEqual(SystemCatalog.MembershipKey));
+    private bool IsOfOperator(ReadOnlySpan<byte> key, bool isInternal) =>
+        group == SystemCatalog.Group
+            ? !IsOfApplication(key)
+            : SystemKeys.KindOf(key) is SystemKind.Pause or SystemKind.Barrier || (key.IsEmpty && isInternal);
 
     private bool HasMajority(ImmutableSortedSet<int> voters)
     {

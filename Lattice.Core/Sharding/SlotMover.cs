@@ -52,6 +52,8 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     // The term in which this node began to copy.
     private ulong? _term;
 
+    private long _rejectedBatches;
+
     /// <summary>Moves the slots. Returns when the catalog no longer contains the move.</summary>
     /// <exception cref="LeadershipLostException">This node no longer leads the source.</exception>
     /// <exception cref="SlotMoveException">The attempt failed. The source owns the slots again.</exception>
@@ -134,6 +136,8 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
         try
         {
+            target.OnDiskFull = ThrowIfCancelledAsync;
+
             // The leader of the target deletes the leftovers of an earlier attempt first.
             return to is { HasLeftovers: false, Move: null } && await MoveAsync(own, to).ConfigureAwait(false);
         }
@@ -141,6 +145,22 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         {
             _failure = e;
             return false;
+        }
+        finally
+        {
+            // The end of an attempt has to wait in any case.
+            target.OnDiskFull = null;
+        }
+    }
+
+    /// <summary>The copy may have filled the target's disks. It would then wait for space that only its cancellation frees.</summary>
+    /// <exception cref="SlotMoveException">An operator has cancelled the move.</exception>
+    private async Task ThrowIfCancelledAsync()
+    {
+        if (++_rejectedBatches % BatchesPerLook == 0 && await catalog.IsCancelledAsync(order).ConfigureAwait(false))
+        {
+            _isCancelled = true;
+            throw new SlotMoveException($"An operator has cancelled the move while the disks of group {order.To} were full.");
         }
     }
 

@@ -31,6 +31,9 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
 
     private static ReadOnlyMemory<byte> Key => default;
 
+    /// <summary>Called when the group has rejected a batch for lack of free space. It may throw to end the repetitions.</summary>
+    public Func<Task>? OnDiskFull { get; set; }
+
     /// <summary>Reads the current table.</summary>
     /// <exception cref="LeadershipLostException">The group that gives up slots has another leader.</exception>
     public async Task<SlotTable> ReadAsync() => Found(await ExecuteAsync(new Command([Condition.IsAbsent(Key)], [])).ConfigureAwait(false));
@@ -127,6 +130,11 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
             if (outcome.Kind == OutcomeKind.Malformed)
             {
                 throw new SlotMoveException($"A batch of {batch.Length} bytes was rejected while slots moved.");
+            }
+
+            if (outcome.Kind == OutcomeKind.DiskFull && OnDiskFull is not null)
+            {
+                await OnDiskFull().ConfigureAwait(false);
             }
 
             await pause().ConfigureAwait(false);

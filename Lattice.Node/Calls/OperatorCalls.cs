@@ -102,6 +102,7 @@ internal sealed partial class OperatorCalls(
                 Zone = node.Settings.Zone,
                 Workers = node.Settings.Performance.WorkerThreads,
                 UsableBytes = status.DiskFull ? 0 : status.Volume.FreeBytes - status.Volume.ReserveBytes,
+                CannotWrite = status.CannotWrite,
                 HasDatabase = Database is not null,
                 UsesDatabase = Database?.IsInUse == true,
             }

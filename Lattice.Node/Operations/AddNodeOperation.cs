@@ -152,6 +152,7 @@ internal sealed class AddNodeOperation(
         await observer.WaitForAsync(
             snapshot =>
             {
+                FullDisks.RequireSpaceOn(snapshot, request.Node);
                 CopyTime.ThrowIfOverdue(time.GetElapsedTime(began), snapshot.Groups, $"The copy to node {request.Node}");
                 if (snapshot.Nodes.ContainsKey(request.Node) && snapshot.Leaderless.Count == 0)
                 {

@@ -117,7 +117,11 @@ internal sealed class ClusterObserver(PeerDirectory peers, IShards shards, Catal
     /// <summary>Calls the leader of the system group until it has committed a change. Returns false if the time is over.</summary>
     internal Task<bool> CommitAsync(Func<IOperatorCalls, ValueTask<bool>> change, TimeSpan within, CancellationToken cancellation) =>
         WaitForAsync(
-            snapshot => peers.AskOperatorAsync(snapshot.System.Leader, change, System.Threading.Timeout.InfiniteTimeSpan),
+            snapshot =>
+            {
+                FullDisks.RequireSpaceForChange(snapshot);
+                return peers.AskOperatorAsync(snapshot.System.Leader, change, System.Threading.Timeout.InfiniteTimeSpan);
+            },
             within,
             cancellation
         );

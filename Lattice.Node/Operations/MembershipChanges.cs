@@ -17,13 +17,21 @@ internal sealed class MembershipChanges(ClusterObserver observer)
     /// <param name="progress">Receives the progress.</param>
     /// <param name="cancellation">Cancels the changes.</param>
     /// <returns>Groups without the wanted membership.</returns>
-    public Task<IReadOnlyList<uint>> ChangeAsync(
+    /// <exception cref="OperationFailedException">The disks are too full for a change.</exception>
+    public async Task<IReadOnlyList<uint>> ChangeAsync(
         Func<GroupObservation, bool> isWanted,
         Func<IGroupCalls, int, ValueTask<bool>> ask,
         StepProgress progress,
         CancellationToken cancellation
-    ) =>
-        observer.ChangeGroupsAsync(
+    )
+    {
+        ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
+        if (!snapshot.Groups.All(isWanted))
+        {
+            FullDisks.RequireSpaceForChange(snapshot);
+        }
+
+        return await observer.ChangeGroupsAsync(
             group => group.Leader == 0 || group.Members.IsJoint || !isWanted(group),
             // The system group is changed last because it defines the membership of the cluster, so it shows an incomplete change.
             async (group, open) =>
@@ -35,6 +43,7 @@ internal sealed class MembershipChanges(ClusterObserver observer)
             progress,
             cancellation
         );
+    }
 
     /// <summary>Clears the record of a node's removal in all groups.</summary>
     /// <returns>Groups that did not commit the change.</returns>
@@ -73,6 +82,7 @@ internal sealed class MembershipChanges(ClusterObserver observer)
                     : "";
                 if (known != address)
                 {
+                    FullDisks.RequireSpaceForChange(snapshot);
                     await observer.CallAsync(snapshot.System.Leader, async service => await service.Register(node, address));
                 }
 

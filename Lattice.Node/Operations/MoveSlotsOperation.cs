@@ -54,8 +54,8 @@ internal sealed class MoveSlotsOperation(
 
         try
         {
-            Change(host.Catalog, snapshot);
-            return OperationPlan.Go;
+            string? lack = Change(host.Catalog, snapshot) is { } next ? DescribeLackOfSpace(next, snapshot) : null;
+            return lack is null ? OperationPlan.Go : Refused($"{lack} Nothing was done.");
         }
         catch (ShardPlanException e)
         {
@@ -93,6 +93,13 @@ internal sealed class MoveSlotsOperation(
     }
 
     private static OperationPlan Refused(string why) => new() { Refusal = why };
+
+    /// <summary>Only the target needs space, so a split can relieve full nodes if its new group is on others.</summary>
+    private static string? DescribeLackOfSpace(SystemCatalog next, ClusterSnapshot snapshot)
+    {
+        ImmutableArray<int> placement = next.NodesOf(next.NextMove!.To);
+        return FullDisks.DescribeLackOfSpace(snapshot, placement.IsEmpty ? snapshot.System.Members.Voters : placement);
+    }
 
     private SlotMoveOrder? FindOrder() => host.Catalog.Moves.FirstOrDefault(order => order.Id == _id);
 

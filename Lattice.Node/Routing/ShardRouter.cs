@@ -47,9 +47,13 @@ internal sealed class ShardRouter(
         ShardReply reply = await leaders
             .WriteRepeatedlyAsync(group, batch, time, InternalTimeout, commitTimeout: LongestTimeout)
             .ConfigureAwait(false);
-        return reply.Status == ShardStatus.Ok
-            ? new Outcome(OutcomeKind.Done, reply.Payload, reply.Leader)
-            : Outcome.Failed(reply.Status == ShardStatus.Malformed ? OutcomeKind.Malformed : OutcomeKind.Unknown, reply.Leader);
+        return reply.Status switch
+        {
+            ShardStatus.Ok => new Outcome(OutcomeKind.Done, reply.Payload, reply.Leader),
+            ShardStatus.Malformed => Outcome.Failed(OutcomeKind.Malformed, reply.Leader),
+            ShardStatus.DiskFull => Outcome.Failed(OutcomeKind.DiskFull, reply.Leader),
+            _ => Outcome.Failed(OutcomeKind.Unknown, reply.Leader),
+        };
     }
 
     /// <summary>Executes a client's write batch on the group's leader.</summary>

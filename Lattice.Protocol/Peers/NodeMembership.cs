@@ -54,6 +54,10 @@ internal sealed record NodeMembership
     /// <summary>Free space of the node's volume above its reserve, in bytes.</summary>
     [Id(12)]
     public long UsableBytes { get; init; }
+
+    /// <summary>Whether the node's volume is completely full, so that it cannot use its reserve either.</summary>
+    [Id(13)]
+    public bool CannotWrite { get; init; }
 }
 
 /// <summary>Membership of a replica in its group, as the replica sees it.</summary>

@@ -1,11 +1,16 @@
+using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Node.Balancing;
+using Lattice.Protocol.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Network;
 using Lattice.Simulation.Runtime;
+using Command = Lattice.Grains.Requests.Command;
+using Operation = Lattice.Grains.Requests.Operation;
 
 namespace Lattice.Simulation.Tests;
 
@@ -88,18 +93,48 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void Only_the_membership_may_use_the_whole_reserve()
+    public void Only_the_records_of_nodes_and_operators_may_use_the_whole_reserve()
     {
         Start(1);
         byte[] membership = new WriteBatchBuilder().Command().Put(SystemCatalog.MembershipKey, "silos"u8).Build();
-        byte[] other = new WriteBatchBuilder().Command().Put("cluster/other"u8, "value"u8).Build();
+        byte[] tokens = new WriteBatchBuilder().Command().Put("cluster/tokens"u8, "value"u8).Build();
+        byte[] ofApplication = new WriteBatchBuilder().Command().Put("grains/cart/shop/7"u8, "value"u8).Build();
+        Operation barrier = Operation.Put(SystemKeys.Barrier, new byte[8], TimeSpan.FromSeconds(8));
+        Operation pause = Operation.Put(SystemKeys.Pause, Array.Empty<byte>());
 
         _cluster.Machines.ToList().ForEach(machine => machine.Disk.Capacity = machine.Disk.Used + (Reserve / 4));
         _clock.RunUntil(_clock.Now + Timeout);
 
         Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, membership, SystemCatalog.Group));
-        Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, other, SystemCatalog.Group));
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, tokens, SystemCatalog.Group));
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, Step(pause)));
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, Step(barrier)));
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, Step(Operation.Delete(SystemKeys.Barrier))));
+        Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, Step(pause, Operation.Put("key"u8.ToArray(), new byte[1]))));
+        Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, ofApplication, SystemCatalog.Group));
         Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, membership));
+
+        static byte[] Step(params Operation[] operations) =>
+            WriteBatch.Encode([new Command([], operations) { Step = TransactionStep.Execute }]);
+    }
+
+    [Fact]
+    public void A_move_of_slots_that_waits_for_space_can_be_cancelled()
+    {
+        _cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2, ReserveBytes = Reserve });
+        _clock.RunUntil(_clock.Now + Timeout);
+        uint source = _cluster.Catalog.GroupOf(SlotHash.SlotOf("key"u8))!.Value;
+        _cluster.WriteUntilDone(_clock, source, new WriteBatchBuilder().Command().Put("key"u8, "value"u8).Build());
+        _cluster.Machines.ToList().ForEach(machine => LeaveOnlyReserve(machine.Id));
+        _cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, source, into: 3 - source, id: 1));
+        _clock.RunUntil(_clock.Now + Timeout);
+        Assert.NotNull(_cluster.Catalog.NextMove);
+
+        byte[] cancellation = SystemRecordBatch.Write(Encoding.UTF8.GetBytes(CancelledMove.Key), CancelledMove.Encode(1));
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, cancellation, SystemCatalog.Group));
+
+        Assert.True(_clock.RunUntil(_clock.Now + Timeout, () => _cluster.Catalog.NextMove is null), "the move goes on");
+        Assert.Equal(source, _cluster.Catalog.GroupOf(SlotHash.SlotOf("key"u8)));
     }
 
     [Theory]
