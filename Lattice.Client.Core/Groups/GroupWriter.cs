@@ -93,7 +93,7 @@ internal sealed class GroupWriter
     }
 
     private static bool NeedsSpace(Pending pending) =>
-        !pending.Command.Operations.All(operation => DiskReserve.Admits(operation.Kind, operation.Key.Span));
+        !pending.Command.Operations.All(operation => DiskReserve.Admits(operation.Kind, operation.Key.Span, operation.Value.Length));
 
     private async Task CallAsync(List<Pending> batch)
     {

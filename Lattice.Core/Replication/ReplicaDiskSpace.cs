@@ -80,7 +80,7 @@ internal sealed class ReplicaDiskSpace(uint group, ReplicaSettings settings, IRe
             foreach (ref readonly ParsedOperation operation in command.Operations)
             {
                 ReadOnlySpan<byte> key = batch[operation.Key];
-                bool isOfDeletion = DiskReserve.Admits(operation.Kind, key);
+                bool isOfDeletion = DiskReserve.Admits(operation.Kind, key, batch[operation.Value].Length);
                 isAdmitted &= IsOfOperator(key, reader.IsInternal) || (isOfDeletion && hasSpaceForDeletions);
             }
         }

@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
 using Lattice.Silo.Records;
@@ -124,17 +123,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
     /// <summary>Without this receipt, a delayed repetition could succeed after the caller has learned that its condition failed.</summary>
     private async Task<WriteAnswer> StoreVerdictAsync(WriteAnswer answer)
     {
-        LatticeRecord? faster;
-        try
-        {
-            faster = await _record.StoreAsync(answer, revision: null).ConfigureAwait(false);
-        }
-        catch (LatticeQuotaException e) when (e.Quota == AccessRefusal.BytesQuota && answer.Shorten is { } shorten)
-        {
-            // A token at its quota can still store a small receipt.
-            faster = await _record.StoreAsync(shorten(), revision: null).ConfigureAwait(false);
-        }
-
+        LatticeRecord? faster = await _record.StoreAsync(answer, revision: null).ConfigureAwait(false);
         return faster is null ? answer : await ReplayAsync(faster).ConfigureAwait(false);
     }
 
@@ -165,7 +154,12 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         }
 
         call.Http.Response.Headers[ReplayedHeader] = "true";
-        return receipt.Answer ?? recall!(revision, receipt.Branch);
+        if (receipt.Answer is null)
+        {
+            return recall!(revision, receipt.Branch);
+        }
+
+        return LostAnswer.FindFormer(receipt.Answer) is { } former ? recall!(former.Revision ?? 0, receipt.Branch) : receipt.Answer;
     }
 
     private bool MayReadElse() => call.Token is not { } token || Else.All(operation => Permissions.Of(token).MayRead(operation.Key.Span));

@@ -1,3 +1,5 @@
+using Lattice.Client;
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
 using Microsoft.AspNetCore.Http;
@@ -7,9 +9,6 @@ namespace Lattice.Silo.HttpApi;
 /// <summary>Reads and writes the record that has the receipt of one idempotency key.</summary>
 internal sealed class ReceiptRecord(ApiCall call, IdempotencyKey key)
 {
-    // Each request of a proxy may have a receipt, and the results of gets would soon fill a quota.
-    private const int MaxBytes = 16 << 10;
-
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
     // The first request has this long to add its answer. After that, its node has probably failed.
@@ -37,16 +36,25 @@ internal sealed class ReceiptRecord(ApiCall call, IdempotencyKey key)
     public async Task<LatticeRecord?> StoreAsync(WriteAnswer answer, ulong? revision)
     {
         byte[] value = Encode(answer);
-        if (value.Length > Math.Min(MaxBytes, call.Limits.MaxValueBytes) && answer.Shorten is { } shorten)
+        if (answer.Shorten is not { } shorten)
         {
-            value = Encode(shorten());
+            return await StoreAsync(value, revision).ConfigureAwait(false);
         }
 
-        Condition unchanged = revision is { } own ? Condition.HasRevision(key.Record, own) : Condition.IsAbsent(key.Record);
-        CommandResult result = await SendAsync([unchanged], [Operation.Put(key.Record, value, Retention)]).ConfigureAwait(false);
-        return result.Status == CommandStatus.ConditionFailed ? result.Records[0] : null;
+        if (value.Length > call.Limits.MaxValueBytes)
+        {
+            return await StoreAsync(Encode(shorten()), revision).ConfigureAwait(false);
+        }
 
-        byte[] Encode(WriteAnswer stored) => new Receipt(key.Request, answer.Branch, AwaitsAnswer: false, stored).Encode();
+        try
+        {
+            return await StoreAsync(value, revision).ConfigureAwait(false);
+        }
+        catch (LatticeException e) when (e is LatticeQuotaException { Quota: AccessRefusal.BytesQuota } or LatticeDiskFullException)
+        {
+            // A token at its quota, and a group below its reserve, can still store a small receipt.
+            return await StoreAsync(Encode(shorten()), revision).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Returns the receipt and its revision, once it has its answer or has waited too long for it.</summary>
@@ -62,6 +70,15 @@ internal sealed class ReceiptRecord(ApiCall call, IdempotencyKey key)
         }
 
         return (receipt, found.Revision);
+    }
+
+    private byte[] Encode(WriteAnswer answer) => new Receipt(key.Request, answer.Branch, AwaitsAnswer: false, answer).Encode();
+
+    private async Task<LatticeRecord?> StoreAsync(byte[] value, ulong? revision)
+    {
+        Condition unchanged = revision is { } own ? Condition.HasRevision(key.Record, own) : Condition.IsAbsent(key.Record);
+        CommandResult result = await SendAsync([unchanged], [Operation.Put(key.Record, value, Retention)]).ConfigureAwait(false);
+        return result.Status == CommandStatus.ConditionFailed ? result.Records[0] : null;
     }
 
     private Receipt Read(LatticeRecord found) =>

@@ -101,7 +101,9 @@ internal static class RecordRoutes
     {
         ReadOnlyMemory<byte> name = call.CheckKey(RequestTarget.Decode(key, encoding));
         Condition[] conditions = Preconditions.OfWrite(name, ifMatch, call.Http.Request.Headers.IfNoneMatch);
-        await IdempotentWrite.ServeAsync(call, body: [], WriteAsync, (_, _) => Deleted(existed: null)).ConfigureAwait(false);
+        await IdempotentWrite
+            .ServeAsync(call, body: [], WriteAsync, (revision, _) => LostAnswer.Of(isApplied: true, succeeded: null, revision))
+            .ConfigureAwait(false);
 
         async Task<WriteAnswer> WriteAsync(CommandRunner execute)
         {
@@ -110,7 +112,7 @@ internal static class RecordRoutes
             return result.Status == CommandStatus.Done ? Deleted(result.Records[0] is not null) : WriteAnswer.OfMismatch(result.Records[0]);
         }
 
-        WriteAnswer Deleted(bool? existed) =>
+        WriteAnswer Deleted(bool existed) =>
             WriteAnswer.Of(RecordReport.Of(name.Span) with { Deleted = existed }, RecordJson.ForHttp.RecordReport);
     }
 

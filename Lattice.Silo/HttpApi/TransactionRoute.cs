@@ -41,7 +41,7 @@ internal static class TransactionRoute
         }
 
         await IdempotentWrite
-            .ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(branch, revision), transaction.Else)
+            .ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(transaction, branch, revision), transaction.Else)
             .ConfigureAwait(false);
 
         async Task<WriteAnswer> WriteAsync(CommandRunner execute)
@@ -51,15 +51,9 @@ internal static class TransactionRoute
             return WriteAnswer.Of(TransactionReport.Of(outcome), RecordJson.ForHttp.TransactionReport) with
             {
                 Branch = branch,
-                Shorten = () => Recall(branch, outcome.Done?.Revision),
+                Shorten = () => Recall(transaction, branch, outcome.Done?.Revision),
             };
         }
-
-        WriteAnswer Recall(TransactionBranch branch, ulong? revision) =>
-            WriteAnswer.Of(TransactionReport.Recall(transaction, branch, revision), RecordJson.ForHttp.TransactionReport) with
-            {
-                Branch = branch,
-            };
     }
 
     /// <exception cref="FormatException">The transaction is invalid.</exception>
@@ -68,6 +62,17 @@ internal static class TransactionRoute
         // Editors on Windows begin a file with it.
         ReadOnlySpan<byte> byteOrderMark = Encoding.UTF8.Preamble;
         return Transaction.Of(TransactionInput.Parse(body.StartsWith(byteOrderMark) ? body[byteOrderMark.Length..] : body));
+    }
+
+    /// <summary>Returns the answer to a transaction of which only the branch and the revision are known.</summary>
+    private static WriteAnswer Recall(Transaction transaction, TransactionBranch branch, ulong? revision)
+    {
+        bool succeeded = branch == TransactionBranch.Then;
+        bool writes = (succeeded ? transaction.Then : transaction.Else).Any(operation => operation.Kind != RecordOperation.Get);
+        WriteAnswer answer = TransactionReport.Recall(transaction, branch, revision) is { } report
+            ? WriteAnswer.Of(report, RecordJson.ForHttp.TransactionReport)
+            : LostAnswer.Of(writes, succeeded, revision);
+        return answer with { Branch = branch };
     }
 
     /// <summary>The cluster would find these mistakes only when the branch runs, and the size only for each group's part.</summary>

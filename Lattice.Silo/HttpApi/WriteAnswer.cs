@@ -15,7 +15,7 @@ internal sealed record WriteAnswer(int Status, ulong Revision, ReadOnlyMemory<by
     /// <summary>The branch of a transaction whose results it has.</summary>
     public TransactionBranch Branch { get; init; }
 
-    /// <summary>Is stored instead if this answer is too large.</summary>
+    /// <summary>Is stored instead if there is no space for this answer.</summary>
     public Func<WriteAnswer>? Shorten { get; init; }
 
     public static WriteAnswer Of<T>(T report, JsonTypeInfo<T> type, ulong revision = 0) =>

@@ -10,4 +10,11 @@ internal sealed record ProblemReport(int Status, string Title, string Code, stri
 {
     public const string NotApplied = "not-applied";
     public const string Unknown = "unknown";
+    public const string Applied = "applied";
+
+    /// <summary>Of a transaction whose answer is lost: whether its conditions held.</summary>
+    public bool? Succeeded { get; init; }
+
+    /// <summary>Of an applied write whose answer is lost: its revision.</summary>
+    public ulong? Revision { get; init; }
 }

@@ -16,16 +16,16 @@ public sealed record TransactionReport(
     IReadOnlyList<RecordReport> Results
 )
 {
-    /// <summary>Whether this answers a repetition, and the comparisons and results of the first request were not kept.</summary>
+    /// <summary>Only nodes of version 0.6.0 set it, for a repetition whose first results were not kept.</summary>
     public bool? ResultsLost { get; init; }
 
-    /// <summary>The report of a transaction of which only the branch and the revision are known. That is all of it for puts.</summary>
-    internal static TransactionReport Recall(Transaction transaction, TransactionBranch branch, ulong? revision) =>
+    /// <summary>Derives the report from the branch and the revision; null unless the transaction has only puts.</summary>
+    internal static TransactionReport? Recall(Transaction transaction, TransactionBranch branch, ulong? revision) =>
         branch == TransactionBranch.Then
         && revision is { } written
         && transaction.Then.All(operation => operation.Kind == RecordOperation.Put)
             ? new TransactionReport(true, written, null, [.. transaction.Then.Select(put => Of(put, record: null, written))])
-            : new TransactionReport(branch == TransactionBranch.Then, revision, null, []) { ResultsLost = true };
+            : null;
 
     public static TransactionReport Of(TransactionOutcome outcome) =>
         new(

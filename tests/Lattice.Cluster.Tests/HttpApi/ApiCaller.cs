@@ -109,6 +109,8 @@ internal sealed record Answer(int Status, byte[] Body, IReadOnlyDictionary<strin
 
     public void AssertNotApplied(int status, string code) => AssertProblem(status, code, "not-applied");
 
+    public void AssertApplied(int status, string code) => AssertProblem(status, code, "applied");
+
     public void AssertUnknown(int status, string code) => AssertProblem(status, code, "unknown");
 
     private void AssertProblem(int status, string code, string outcome)

@@ -54,6 +54,7 @@ public sealed class HttpFailureTests
             """;
         Answer read = await ofSmall.SendAsync("POST transactions", DeleteOrRead, "Idempotency-Key: read");
         Assert.Equal(10_000, ((string?)read.Json["results"]?[0]?["value"])?.Length);
+        (await ofSmall.SendAsync("POST transactions", DeleteOrRead, "Idempotency-Key: read")).AssertNotApplied(410, "answer-lost");
         Assert.True((bool?)(await ofSmall.SendAsync("DELETE records/small/a", null, "Idempotency-Key: delete")).Json["deleted"]);
     }
 
@@ -156,11 +157,15 @@ public sealed class HttpFailureTests
         await cluster.StartAsync();
         using var api = ApiCaller.Of(cluster);
         Assert.Equal(200, (await api.SendAsync("PUT records/a", "kept")).Status);
+        Assert.Equal(200, (await api.SendAsync("PUT records/job", new string('x', 20_000))).Status);
 
         await cluster.RestartAsync(isDiskFull: true);
 
         (await api.SendAsync("PUT records/a", "new")).AssertNotApplied(507, "disk-full");
         Assert.Equal("kept", (await api.SendAsync("GET records/a")).Text);
+        const string Take = """{"then":[{"get":{"key":"job"}},{"delete":{"key":"job"}}]}""";
+        Assert.Equal(200, (await api.SendAsync("POST transactions", Take, "Idempotency-Key: take")).Status);
+        (await api.SendAsync("POST transactions", Take, "Idempotency-Key: take")).AssertApplied(410, "answer-lost");
         Assert.Equal(200, (await api.SendAsync("DELETE records/a")).Status);
         (await api.SendAsync("PUT records/a", "new", "Idempotency-Key: put")).AssertNotApplied(507, "disk-full");
         Assert.Equal(200, (await api.SendAsync("DELETE records/a", null, "Idempotency-Key: delete")).Status);

@@ -96,17 +96,45 @@ public sealed class IdempotencyTests(HttpApiTests.OpenNode node) : IClassFixture
     }
 
     [Fact]
-    public async Task A_repetition_says_so_if_the_results_were_too_large_to_keep()
+    public async Task A_repetition_gets_the_large_record_that_the_first_request_has_taken()
     {
-        const string Body = """{"then":[{"increment":{"key":"big/count"}},{"get":{"key":"big/value"}}]}""";
-        await Client.PutAsync("big/value", new string('x', 20_000));
+        const string Body = """{"then":[{"get":{"key":"job"}},{"delete":{"key":"job"}}]}""";
+        await Client.PutAsync("job", new string('x', 500_000));
         Answer first = await SendAsync("POST transactions", Body);
 
         Answer repeated = await SendAsync("POST transactions", Body);
 
-        Assert.Equal(2, first.Json["results"]!.AsArray().Count);
-        Assert.Equal($$"""{"succeeded":true,"revision":"{{first.Json["revision"]}}","results":[],"resultsLost":true}""", repeated.Text);
+        Assert.Equal(500_000, ((string?)repeated.Json["results"]?.AsArray().FirstOrDefault()?["value"])?.Length);
+        Assert.Equal((200, first.Text), (repeated.Status, repeated.Text));
+    }
+
+    [Fact]
+    public async Task A_repetition_is_an_error_if_the_results_were_too_large_to_keep()
+    {
+        const string Body = """{"then":[{"increment":{"key":"big/count"}},{"get":{"key":"big/one"}},{"get":{"key":"big/two"}}]}""";
+        await Client.PutAsync("big/one", new string('x', 600_000));
+        await Client.PutAsync("big/two", new string('x', 600_000));
+        Answer first = await SendAsync("POST transactions", Body);
+
+        Answer repeated = await SendAsync("POST transactions", Body);
+
+        Assert.Equal(3, first.Json["results"]!.AsArray().Count);
+        repeated.AssertApplied(410, "answer-lost");
+        Assert.Equal((true, (string?)first.Json["revision"]), ((bool?)repeated.Json["succeeded"], (string?)repeated.Json["revision"]));
         Assert.Equal("1", (await Client.GetAsync("big/count"))!.Text);
+    }
+
+    [Fact]
+    public async Task A_repetition_is_an_error_if_version_0_6_0_has_dropped_the_results()
+    {
+        const string Body = """{"then":[{"increment":{"key":"former/count"}}]}""";
+        var former = new WriteAnswer(200, 0, """{"succeeded":true,"revision":"7","results":[],"resultsLost":true}"""u8.ToArray());
+        await SendAndChangeReceiptAsync("POST transactions", Body, receipt => receipt with { Answer = former });
+
+        Answer repeated = await SendAsync("POST transactions", Body);
+
+        repeated.AssertApplied(410, "answer-lost");
+        Assert.Equal("7", (string?)repeated.Json["revision"]);
     }
 
     [Fact]
@@ -136,17 +164,21 @@ public sealed class IdempotencyTests(HttpApiTests.OpenNode node) : IClassFixture
     public async Task A_write_whose_node_failed_before_it_stored_the_answer_is_not_executed_again()
     {
         const string Body = """{"then":[{"increment":{"key":"lost/count"}}]}""";
-        List<ScannedRecord> before = await ReadReceiptsAsync();
-        await SendAsync("POST transactions", Body);
-        ScannedRecord stored = Assert.Single(await ReadReceiptsAsync(), found => !before.Exists(known => known.KeyText == found.KeyText));
-        Receipt unanswered = Receipt.Decode(stored.Record.Value)! with { AwaitsAnswer = true, Answer = null };
-        Operation put = Operation.Put(stored.Key, unanswered.Encode(), TimeSpan.FromHours(1));
-        await Client.ExecuteAsync(new Command([], [put]) { Step = TransactionStep.Execute });
+        await SendAndChangeReceiptAsync("POST transactions", Body, receipt => receipt with { AwaitsAnswer = true, Answer = null });
 
         Answer repeated = await SendAsync("POST transactions", Body);
 
-        Assert.Equal((200, true, true), (repeated.Status, (bool?)repeated.Json["succeeded"], (bool?)repeated.Json["resultsLost"]));
+        repeated.AssertApplied(410, "answer-lost");
+        Assert.True((bool?)repeated.Json["succeeded"]);
         Assert.Equal("1", (await Client.GetAsync("lost/count"))!.Text);
+    }
+
+    [Fact]
+    public async Task A_repeated_delete_is_an_error_if_it_is_unknown_whether_the_record_existed()
+    {
+        await SendAndChangeReceiptAsync("DELETE records/lost/record", null, receipt => receipt with { Answer = null });
+
+        (await SendAsync("DELETE records/lost/record", null)).AssertApplied(410, "answer-lost");
     }
 
     [Fact]
@@ -166,6 +198,15 @@ public sealed class IdempotencyTests(HttpApiTests.OpenNode node) : IClassFixture
 
     private Task<Answer> SendAsync(string line, string? body, params string[] headers) =>
         node.Api.SendAsync(line, body, [.. headers, $"Idempotency-Key: {_key}"]);
+
+    private async Task SendAndChangeReceiptAsync(string line, string? body, Func<Receipt, Receipt> change)
+    {
+        List<ScannedRecord> before = await ReadReceiptsAsync();
+        await SendAsync(line, body);
+        ScannedRecord stored = Assert.Single(await ReadReceiptsAsync(), found => !before.Exists(known => known.KeyText == found.KeyText));
+        Operation put = Operation.Put(stored.Key, change(Receipt.Decode(stored.Record.Value)!).Encode(), TimeSpan.FromHours(1));
+        await Client.ExecuteAsync(new Command([], [put]) { Step = TransactionStep.Execute });
+    }
 
     private async Task<List<ScannedRecord>> ReadReceiptsAsync()
     {

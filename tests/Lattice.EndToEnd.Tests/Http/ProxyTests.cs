@@ -125,10 +125,7 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
         await stop.CancelAsync();
         await callers;
 
-        string?[] sums =
-        [
-            .. answers.Where(answer => answer["resultsLost"] is null).Select(answer => (string?)answer["results"]![0]!["value"]),
-        ];
+        string?[] sums = [.. answers.Where(answer => answer["code"] is null).Select(answer => (string?)answer["results"]![0]!["value"])];
         output.WriteLine($"{answers.Count} increments, {replays} replayed, {answers.Count - sums.Length} without their results");
         Assert.Equal($"{answers.Count}", (await client.GetAsync("paid"))!.Text);
         Assert.Distinct(sums);
@@ -146,7 +143,9 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
                 using var body = new StringContent(Increment);
                 using HttpResponseMessage response = await _http.PostAsync(new Uri("transactions", UriKind.Relative), body);
                 string text = await response.Content.ReadAsStringAsync();
-                Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.StatusCode}: {text}");
+                bool isAppliedWithoutAnswer =
+                    response.StatusCode == HttpStatusCode.Gone && (string?)JsonNode.Parse(text)!["outcome"] == "applied";
+                Assert.True(response.StatusCode == HttpStatusCode.OK || isAppliedWithoutAnswer, $"{response.StatusCode}: {text}");
                 answers.Add(JsonNode.Parse(text)!);
                 Interlocked.Add(ref replays, response.Headers.Contains("Idempotent-Replayed") ? 1 : 0);
             }
