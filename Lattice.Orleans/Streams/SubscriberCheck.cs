@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Streams;
@@ -20,6 +21,7 @@ internal sealed class SubscriberCheck(IServiceProvider services) : IIncomingGrai
             ? CheckAndInvokeAsync(context, received, streams)
             : context.Invoke();
 
+    [SuppressMessage("Design", "MA0054", Justification = "Orleans sends only the exceptions of .NET with their messages.")]
     private static async Task CheckAndInvokeAsync(IIncomingGrainCallContext context, StreamEvents[] received, LatticeStreamAdapter streams)
     {
         try
@@ -33,7 +35,6 @@ internal sealed class SubscriberCheck(IServiceProvider services) : IIncomingGrai
         }
         catch (UndeclaredChangeException e)
         {
-            // Orleans sends only the exceptions of .NET with their messages.
             throw new InvalidOperationException(e.Message);
         }
 

@@ -1,10 +1,8 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
-using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Cli.Tests;

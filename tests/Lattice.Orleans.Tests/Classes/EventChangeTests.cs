@@ -121,7 +121,7 @@ public sealed class EventChangeTests : IDisposable
         await StreamsOf(second).Classes.RefreshAsync(default);
         await PublishAsync(Build(1), new V1.Placed("7", "Ada"));
         await StreamsOf(second).Classes.RefreshAsync(default);
-        IIncomingGrainCallFilter check = second.Services.GetServices<IIncomingGrainCallFilter>().OfType<SubscriberCheck>().Single();
+        SubscriberCheck check = second.Services.GetServices<IIncomingGrainCallFilter>().OfType<SubscriberCheck>().Single();
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => check.Invoke(Delivery.Of(new V2.Placed("7", "Ada"))));
         await check.Invoke(Delivery.Of(new V2.Item(1)));
