@@ -48,6 +48,9 @@ public sealed class ArchiveKeys(IReadOnlyList<byte[]> keys)
         return keys.Count > 0 ? new ArchiveKeys(keys) : throw new IOException($"The key file {file} has no key. {Remedy}");
     }
 
+    /// <summary>Returns the same keys, with one of them as the <see cref="Current"/> one if it is among them.</summary>
+    internal ArchiveKeys Preferring(ulong id) => new([.. keys.OrderBy(key => IdOf(key) != id)]);
+
     internal byte[]? Find(ulong id) => keys.FirstOrDefault(key => IdOf(key) == id);
 
     private static string[] ReadLines(string file)

@@ -49,16 +49,34 @@ public sealed record TimelineHeader(
 /// <param name="Target">Its archive; empty if it has none.</param>
 public sealed record Promotion(ulong UntilMs, bool IsComplete, int[] Nodes, string Target)
 {
+    /// <summary>Whether the new cluster has written the seal later. It then only stops the former primary, and promotes no node.</summary>
+    [JsonIgnore]
+    public bool IsRenewed => Nodes is [];
+
+    /// <inheritdoc cref="IsRenewed"/>
+    public static Promotion Renewed(string target) => new(UntilMs: 0, IsComplete: false, Nodes: [], target);
+
     /// <summary>Says where the later writes are.</summary>
     public string DescribeTarget() => Target.Length == 0 ? "The new cluster has no archive." : $"The new cluster archives to {Target}.";
 }
 
-/// <summary>Asks the cluster that writes a timeline to pause, and the nodes of a standby to get ready.</summary>
-/// <param name="Seal">The number of the header that is to seal the target.</param>
-/// <param name="Participants">The nodes of the standby.</param>
-/// <param name="AtMs">The moment to promote; null: the end of the timeline.</param>
-/// <param name="Id">Random. A cluster that pauses confirms each request anew.</param>
-public sealed record PromotionRequest(int Seal, Member[] Participants, ulong? AtMs, long Id);
+/// <summary>A message between a standby and the cluster that writes a timeline.</summary>
+/// <param name="Askers">The nodes of the standby that asks the cluster to pause; empty if none does.</param>
+/// <param name="IsPaused">Whether the timeline has all writes that the cluster has acknowledged, and it takes no further one.</param>
+/// <param name="AnsweredMs">The cluster's time; 0 in a note of a standby.</param>
+public sealed record PromotionNote(Member[] Askers, bool IsPaused, ulong AnsweredMs)
+{
+    /// <summary>Asks only for an answer, and ends a request.</summary>
+    public static PromotionNote Greeting { get; } = RequestOf([]);
+
+    [JsonIgnore]
+    public bool IsRequest => Askers is not [];
+
+    [JsonIgnore]
+    public bool IsAnswer => AnsweredMs > 0;
+
+    public static PromotionNote RequestOf(Member[] askers) => new(askers, IsPaused: false, AnsweredMs: 0);
+}
 
 /// <summary>The last object of a snapshot.</summary>
 /// <param name="Parts">Number of the objects that make up its file.</param>
@@ -75,5 +93,5 @@ public readonly record struct SnapshotName(ulong TakenMs, long FirstSegment);
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
 [JsonSerializable(typeof(TimelineHeader))]
 [JsonSerializable(typeof(SnapshotManifest))]
-[JsonSerializable(typeof(PromotionRequest))]
+[JsonSerializable(typeof(PromotionNote))]
 internal sealed partial class ArchiveJson : JsonSerializerContext;

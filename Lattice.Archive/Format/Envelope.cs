@@ -76,6 +76,10 @@ internal static class Envelope
         return new ArraySegment<byte>(bytes, 0, HeaderBytes + body.Length + TagBytes);
     }
 
+    /// <summary>Returns the id of the key that an object names; 0 if it names none.</summary>
+    public static ulong KeyIdOf(ReadOnlySpan<byte> bytes) =>
+        bytes.Length < HeaderBytes ? 0 : BinaryPrimitives.ReadUInt64BigEndian(bytes[KeyIdAt..]);
+
     /// <summary>Returns the content. Decrypts in place.</summary>
     /// <param name="keys">Null if the object must not be encrypted. Otherwise it must be.</param>
     /// <exception cref="InvalidDataException">The message continues a sentence about the object.</exception>

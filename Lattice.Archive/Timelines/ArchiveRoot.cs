@@ -6,6 +6,7 @@ namespace Lattice.Archive.Timelines;
 public sealed class ArchiveRoot(ObjectStore store, Func<ArchiveKeys> keys)
 {
     private const string Verifications = "verified";
+    private const string WriteTest = "write-test";
 
     // The machine that verifies has a clock of its own.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(5);
@@ -46,6 +47,15 @@ public sealed class ArchiveRoot(ObjectStore store, Func<ArchiveKeys> keys)
     /// <summary>Returns null if another node has begun this timeline.</summary>
     public async Task<Timeline?> BeginAsync(int number, TimelineHeader header) =>
         await _headers.CreateAsync(number, header) ? new Timeline(store, keys, number, header) : null;
+
+    /// <summary>Creates one small object twice. That shows the permission to write also if it exists, and needs no deletion.</summary>
+    /// <exception cref="ArchiveException">The target cannot keep two writers apart.</exception>
+    public async Task TestWritesAsync()
+    {
+        byte[] content = [.. "Lattice tests its writes with this object.\n"u8];
+        await store.CreateAsync(WriteTest, content);
+        await store.RequireRefusalAsync(WriteTest, content);
+    }
 
     public WithdrawalObjects WithdrawalsOf(ulong cluster) => new(store, keys, cluster);
 

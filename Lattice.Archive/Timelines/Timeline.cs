@@ -11,6 +11,8 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
 {
     private const int SegmentsInFolder = 1000;
 
+    private const int KeptNotes = 10;
+
     // For this long, a former writer may still complete its snapshot.
     private static readonly TimeSpan LongestCompletion = TimeSpan.FromMinutes(1);
 
@@ -29,8 +31,21 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
 
     private string Parts => $"{number:D6}/parts";
 
-    /// <summary>The request for a promotion. It is encrypted like a segment, so only a holder of the key can pause the cluster.</summary>
-    public RequestObject Request => new(store, $"{number:D6}/promotion", (name, content) => Seal(name, content, compress: false), Open);
+    /// <summary>They are encrypted like segments, so only a holder of the key can pause the cluster.</summary>
+    public PromotionNotes OpenNotes() =>
+        new(store, $"{number:D6}/promotion", (name, content) => Seal(name, content, compress: false), Open);
+
+    /// <summary>Returns this timeline with the key of its last segment for new objects. A standby gets a new key first.</summary>
+    public async Task<Timeline> WithKeyOfWriterAsync()
+    {
+        if (!header.IsEncrypted || await FindLastAsync() is not { } last)
+        {
+            return this;
+        }
+
+        ulong id = Envelope.KeyIdOf(await store.FindAsync(NameOf(last)));
+        return new Timeline(store, () => keys().Preferring(id), number, header);
+    }
 
     /// <summary>Returns this timeline with the keys that it has now, whatever happens to the key file.</summary>
     public Timeline WithPresentKeys()
@@ -71,6 +86,19 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
         }
 
         return null;
+    }
+
+    /// <summary>Whether a standby has written the last segment. False if that cannot be read.</summary>
+    public async Task<bool> IsClosedAsync()
+    {
+        try
+        {
+            return await FindLastAsync() is { } last && (await ReadAsync(last)).Marks.HasFlag(SegmentMarks.Closed);
+        }
+        catch (ArchiveException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Returns the segments from a number on, in order. Between two runs, a segment is missing.</summary>
@@ -229,13 +257,17 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
 
     /// <summary>Deletes the older snapshots, then the segments that only they need, and the parts of interrupted snapshots.</summary>
     /// <param name="oldest">The oldest snapshot to keep.</param>
-    internal Task TrimAsync(SnapshotName oldest, ulong nowMs) => DeleteBeforeAsync(oldest, Moment.Before(nowMs, LongestCompletion));
+    internal async Task TrimAsync(SnapshotName oldest, ulong nowMs)
+    {
+        await DeleteBeforeAsync(oldest, Moment.Before(nowMs, LongestCompletion));
+        await OpenNotes().TrimAsync(KeptNotes);
+    }
 
     /// <summary>Deletes all objects. The header goes last, so that an interrupted deletion is continued.</summary>
     internal async Task DeleteAsync()
     {
         await DeleteBeforeAsync(new SnapshotName(ulong.MaxValue, long.MaxValue), partsBeforeMs: ulong.MaxValue);
-        await Request.DeleteAsync();
+        await OpenNotes().TrimAsync(kept: 0);
         await _headers.DeleteAsync(number);
     }
 

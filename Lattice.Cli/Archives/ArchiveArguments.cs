@@ -99,6 +99,13 @@ internal sealed class ArchiveArguments
     public static string ConfiguredKeyFile(Shell shell, ParseResult parsed) =>
         FindSettings(shell, parsed.GetValue<string?>("--config"), isRequired: false)?.Archive.KeyFile ?? "";
 
+    /// <summary>Returns <c>[standby]</c> of the configuration that has located a cluster; null without a source.</summary>
+    public static StandbySettings? ConfiguredStandby(Shell shell, ParseResult parsed, ClusterLocation location) =>
+        FindSettings(shell, parsed.GetValue<string?>("--config"), isRequired: false) is { Standby.IsOn: true } settings
+        && settings.File == location.Source
+            ? settings.Standby
+            : null;
+
     private static NodeSettings? FindSettings(Shell shell, string? config, bool isRequired)
     {
         try

@@ -2,6 +2,7 @@ using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Cli.Output;
 using Lattice.Core.Replay;
+using Lattice.Node.Backup;
 
 namespace Lattice.Cli.Backup;
 
@@ -20,6 +21,17 @@ internal static class StateExport
     {
         using var store = new SealedFile(file);
         using IBackupOutput output = store.CreateOutput(keys ?? ArchiveKeys.None);
+        Write(shell, state, manifest, output, cancellation);
+    }
+
+    public static WrittenBackup Write(
+        Shell shell,
+        RestoredState state,
+        BackupManifest manifest,
+        IBackupOutput output,
+        CancellationToken cancellation
+    )
+    {
         using var backup = new BackupWriter(output, manifest);
         var progress = new TransferProgress(shell, "Writing the state");
         long bytes = 0;
@@ -34,6 +46,7 @@ internal static class StateExport
         BackupReader.VerifyWritten(backup.Finish(), backup, Advance);
         progress.Done();
         output.Commit();
+        return new WrittenBackup(manifest, backup.Bytes, backup.SnapshotBytes);
 
         void Advance(long done)
         {

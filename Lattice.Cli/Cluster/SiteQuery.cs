@@ -14,7 +14,11 @@ internal static class SiteQuery
     /// <exception cref="CommandFailedException">A standby shows its status only to another token.</exception>
     /// <exception cref="LatticeAccessException">A node rejects the token or the certificate.</exception>
     public static Task<SiteAnswer[]> AskAsync(ClusterLocation location, CancellationToken cancellation) =>
-        Task.WhenAll(location.Members.Select(member => AskAsync(location, member, cancellation)));
+        AskAsync(location, order: null, cancellation);
+
+    /// <summary>Also gives the nodes of a standby an order, unless that is null.</summary>
+    public static Task<SiteAnswer[]> AskAsync(ClusterLocation location, PromotionOrder? order, CancellationToken cancellation) =>
+        Task.WhenAll(location.Members.Select(member => AskAsync(location, member, order, cancellation)));
 
     /// <summary>Returns the answers if the nodes are a standby; null if one serves, or none answers.</summary>
     public static async Task<SiteAnswer[]?> FindStandbyAsync(ClusterLocation location, CancellationToken cancellation)
@@ -24,7 +28,12 @@ internal static class SiteQuery
         return isStandby ? answers : null;
     }
 
-    private static async Task<SiteAnswer> AskAsync(ClusterLocation location, MemberLocation member, CancellationToken cancellation)
+    private static async Task<SiteAnswer> AskAsync(
+        ClusterLocation location,
+        MemberLocation member,
+        PromotionOrder? order,
+        CancellationToken cancellation
+    )
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Timeout);
@@ -36,17 +45,19 @@ internal static class SiteQuery
                 location.Token,
                 ClientTls.CreateHandshake(location.ClientTls),
                 new ConnectionActivity(),
-                deadline.Token
+                deadline.Token,
+                order?.Encode()
             );
             return new SiteAnswer(member.Id, Standby: null, connection is { History: var served } ? [served.Id, .. served.Ended] : []);
         }
         catch (StandbyReplyException reply)
         {
+            string needed = order is null ? "Its status needs a token with a role" : "A promotion needs a token with the role admin";
             StandbyStatus status = StandbyStatus.TryDecode(reply.Status.Span)
                 ?? throw new CommandFailedException(
                     ExitCodes.NotPermitted,
-                    $"{reply.Message} Its status needs a token with a role: one from its own [security] tokens_file, "
-                        + "or one that 'lattice token create' has stored in the primary."
+                    $"{reply.Message} {needed}: "
+                        + "one from the standby's own [security] tokens_file, or one that 'lattice token create' has stored in the primary."
                 );
             return new SiteAnswer(status.Self.Node, status, Histories: []);
         }

@@ -65,14 +65,21 @@ internal static class BackupCommand
         {
             using var target = new BackupLocation(shell, parsed, path, cancellation);
             target.Prepare(parsed.GetValue(unencrypted));
-            return await RunAsync(
-                shell,
-                ClusterLocator.Of(shell).Locate(parsed.GetValue(config)),
-                (source, target, parsed.GetValue(force)),
-                TimeSpan.FromSeconds(parsed.GetValue(timeout)),
-                parsed.GetValue(json),
-                cancellation
-            );
+            long began = Stopwatch.GetTimestamp();
+            ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
+            bool isForced = parsed.GetValue(force);
+            var within = TimeSpan.FromSeconds(parsed.GetValue(timeout));
+            WrittenBackup written =
+                ArchiveArguments.ConfiguredStandby(shell, parsed, location) is { } standby
+                && await SiteQuery.FindStandbyAsync(location, cancellation) is not null
+                    ? await StandbyBackup.WriteAsync(shell, standby, target, isForced, cancellation)
+                    : await WriteAsync(shell, location, (source, target, isForced), within, cancellation);
+
+            double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            var report = new BackupReport(target.Address, written.Bytes, written.SnapshotBytes, written.Manifest, seconds);
+            string outcome = target.IsEncrypted ? "encrypted, written and checked" : "written and checked";
+            await PrintAsync(shell, report, parsed.GetValue(json), outcome);
+            return ExitCodes.Success;
         }
     }
 
@@ -97,36 +104,27 @@ internal static class BackupCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(
+    private static async Task<WrittenBackup> WriteAsync(
         Shell shell,
         ClusterLocation location,
         (int? Node, BackupLocation Target, bool IsForced) what,
         TimeSpan timeout,
-        bool json,
         CancellationToken cancellation
     )
     {
-        long began = Stopwatch.GetTimestamp();
         await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
-        WrittenBackup written;
-        using (var progress = new PassDisplay(shell))
-        {
-            // This machine's configuration may be that of another cluster, or lack the key that the other nodes have.
-            bool mayBeWrongKey = location.Members.Any(member => member.Id == 0) || !what.Target.IsEncrypted;
-            var run = new BackupRun(what.Target.Address, what.Target.CreateOutput, cancellation)
-            {
-                Node = what.Node,
-                IsForced = what.IsForced,
-                AssumedKeys = mayBeWrongKey ? what.Target.DefaultKeys : null,
-                Progress = progress,
-            };
-            written = await run.RunAsync(connection.Client, Shell.Operator, timeout);
-        }
+        using var progress = new PassDisplay(shell);
 
-        double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        var report = new BackupReport(what.Target.Address, written.Bytes, written.SnapshotBytes, written.Manifest, seconds);
-        await PrintAsync(shell, report, json, what.Target.IsEncrypted ? "encrypted, written and checked" : "written and checked");
-        return ExitCodes.Success;
+        // This machine's configuration may be that of another cluster, or lack the key that the other nodes have.
+        bool mayBeWrongKey = location.Members.Any(member => member.Id == 0) || !what.Target.IsEncrypted;
+        var run = new BackupRun(what.Target.Address, what.Target.CreateOutput, cancellation)
+        {
+            Node = what.Node,
+            IsForced = what.IsForced,
+            AssumedKeys = mayBeWrongKey ? what.Target.DefaultKeys : null,
+            Progress = progress,
+        };
+        return await run.RunAsync(connection.Client, Shell.Operator, timeout);
     }
 
     private static async Task<int> VerifyAsync(Shell shell, BackupLocation backup, bool json)

@@ -67,11 +67,11 @@ internal static class StopCommand
 
         if (door == PortState.Closed)
         {
-            await RequireNoStandbyAsync(location, node, cancellation);
             shell.Out.WriteLine($"Node {node} is not running.");
             return ExitCodes.Success;
         }
 
+        await RequireNoStandbyAsync(location, node, cancellation);
         var poll = new RetryTimer(TimeProvider.System, timeout, cancellation);
         if (!await AskAsync(location, node, timeout, cancellation))
         {
@@ -107,7 +107,6 @@ internal static class StopCommand
         return ExitCodes.Success;
     }
 
-    /// <summary>A node of a standby has no silo, so its address is closed while it runs.</summary>
     private static async Task RequireNoStandbyAsync(ClusterLocation location, int node, CancellationToken cancellation)
     {
         SiteAnswer[] answers = location.MayBeStandby ? await SiteQuery.AskAsync(location, cancellation) : [];

@@ -29,7 +29,8 @@ internal sealed class StandbyDemo(DevCluster cluster, Shell shell) : Demo(cluste
 
     private string StandbyRoot => Path.Combine(Cluster.Root, "standby");
 
-    Task<SiteAnswer[]> IPromotionSite.AskNodesAsync(CancellationToken cancellation) => SiteQuery.AskAsync(_standby.Location, cancellation);
+    Task<SiteAnswer[]> IPromotionSite.AskNodesAsync(PromotionOrder? order, CancellationToken cancellation) =>
+        SiteQuery.AskAsync(_standby.Location, order, cancellation);
 
     void IPromotionSite.Tell(string progress) => Show([progress]);
 
@@ -106,8 +107,8 @@ internal sealed class StandbyDemo(DevCluster cluster, Shell shell) : Demo(cluste
     {
         using IArchiveTarget source = TargetAddress.Open(Source);
         var root = new ArchiveRoot(new ObjectStore(source, TimeProvider.System, cancellation), () => ArchiveKeys.Load(KeyFile));
-        var options = new PromotionOptions(Source, RestoreDemo.TargetIn(StandbyRoot), AtMs: null, Patience);
-        await new Promoter(root, this, options, TimeProvider.System, Random.Shared).RunAsync(cancellation);
+        var options = new PromotionOptions(Source, RestoreDemo.TargetIn(StandbyRoot), AtMs: null, Patience, Shell.Operator);
+        await new Promoter(() => root, this, options, TimeProvider.System, Random.Shared).RunAsync(cancellation);
     }
 
     private void Return()

@@ -162,6 +162,10 @@ public sealed class LatticeAdminClient
     internal Task<string?> AcknowledgeRebuildAsync(int node, string who, CancellationToken cancellation) =>
         _calls.CallOnceAsync(AdminCalls.AcknowledgeRebuild, new AcknowledgeArguments(node, who), cancellation);
 
+    /// <summary>Ends the pause for a promotion. Returns false if a group has not answered.</summary>
+    internal Task<bool> ResumeAsync(string who, CancellationToken cancellation) =>
+        _calls.CallOnceAsync(AdminCalls.Resume, new ResumeArguments(who), cancellation);
+
     /// <summary>Starts a backup of some groups of a node.</summary>
     internal Task<BackupTicket> OpenGroupBackupAsync(int node, Guid id, string who, uint[] groups, CancellationToken cancellation) =>
         _calls.CallNodeAsync(

@@ -49,6 +49,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     /// <param name="tls">TLS; null for an unencrypted connection.</param>
     /// <param name="activity">Records when bytes move.</param>
     /// <param name="deadline">Cancels the attempt.</param>
+    /// <param name="order">The call for a node of a standby, which answers it with its status; empty: none.</param>
     /// <returns>The connection; null if the node closed it without a greeting.</returns>
     /// <exception cref="SocketException">The address refuses connections or is unreachable.</exception>
     /// <exception cref="LatticeAccessException">The node rejects this client.</exception>
@@ -58,7 +59,8 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
         string? token,
         TlsHandshake? tls,
         ConnectionActivity activity,
-        CancellationToken deadline
+        CancellationToken deadline,
+        ReadOnlyMemory<byte> order = default
     )
     {
         var socket = new Socket(gateway.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -87,6 +89,12 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
 
             if (answer.Status == ShardStatus.Unavailable)
             {
+                if (!order.IsEmpty && !answer.Payload.IsEmpty)
+                {
+                    var call = new ShardRequest { Payload = order };
+                    answer = await connection.SendAsync(RequestKind.Call, 0, call).WaitAsync(deadline).ConfigureAwait(false);
+                }
+
                 throw new StandbyReplyException(answer.Message, answer.Payload);
             }
         }

@@ -7,7 +7,7 @@ namespace Lattice.Core.Groups;
 /// compaction, a snapshot, an orderly shutdown, leader elections and membership changes.
 /// </summary>
 /// <param name="reserve">Required free space in bytes; 0: no limit.</param>
-internal sealed class DiskSpace(IDisk disk, string directory, long reserve)
+public sealed class DiskSpace(IDisk disk, string directory, long reserve)
 {
     // Writes resume slightly above the reserve. Otherwise every created or deleted file could toggle them.
     private const int MarginShare = 16;

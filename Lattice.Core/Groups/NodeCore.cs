@@ -82,6 +82,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             _scheduler,
             _tickSignal
         );
+        ArchiveGate = new ArchiveGate(devices.Time);
         _ticks = new ReplicaTicks(options.Replica);
         _heartbeats = new NodeHeartbeats(this, options, _transport, devices.Time);
         _flushWaiters = new FlushWaiters(wal);
@@ -177,7 +178,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public bool DeclinesLeadership => Stall.IsRecent || IsLeaving || AwaitsArchive || Layer?.IsLoading == true;
 
     /// <inheritdoc/>
-    public bool AwaitsArchive { get; set; }
+    public bool AwaitsArchive => ArchiveGate.IsClosed;
+
+    public ArchiveGate ArchiveGate { get; set; }
 
     public IReplicaLayer? Layer { get; set; }
 
@@ -286,6 +289,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     /// </returns>
     public int Tick()
     {
+        ArchiveGate.NoteTick();
         Space.Look();
         Stall.Tick(_ticksUntilNext, _logDiskFull);
         Strangers.ThrowIfOutvoted(Identity.ClusterId);

@@ -26,6 +26,10 @@ public sealed record Branch(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPromotion { get; init; }
 
+    /// <summary>The operator of a promotion, for the audit trail; null for other branches, and from version 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PromotedBy { get; init; }
+
     /// <summary>Whether it has every acknowledged write of its parent. A planned switch and a continuation have.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsComplete { get; init; }

@@ -107,12 +107,13 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
         IEnumerable<ulong> replaced,
         bool isComplete,
         ulong nowMs,
+        string? who,
         Random random
     )
     {
         BranchPoint[] points = [.. ends.Select(end => new BranchPoint(end.Group, end.Last, end.Revision, Replicas: []))];
         var branch = new Branch(NewBranchId(random), Id, nowMs, IsRestore: false, participants, Absent: [], points, Unbroken: []);
-        return Continue(branch with { IsPromotion = true, IsComplete = isComplete }, replaced);
+        return Continue(branch with { IsPromotion = true, IsComplete = isComplete, PromotedBy = who }, replaced);
     }
 
     /// <summary>Returns the history that a branch begins.</summary>

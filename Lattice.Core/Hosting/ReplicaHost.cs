@@ -39,7 +39,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         _runtime = new ReplicaRuntime(this, options, devices, _log, _metrics, _writer);
         NodePlacement.AddMetrics(devices.Meter, () => Placement);
         ReplicaMetrics.AddTo(devices.Meter, () => Core);
-        DiskMetrics.AddTo(devices.Meter, () => Core);
+        DiskMetrics.AddTo(devices.Meter, () => Core.Space.Latest, () => Core.DiskFull);
         StorageMetrics.AddTo(devices.Meter, () => _runtime.Storage, devices.Time);
     }
 
@@ -80,11 +80,8 @@ public sealed class ReplicaHost : IAsyncDisposable
         set => Core.Hold.Archived = value;
     }
 
-    /// <summary>While it is set, the data groups that this node leads take no writes.</summary>
-    public bool AwaitsArchive
-    {
-        set => Core.AwaitsArchive = value;
-    }
+    /// <summary>While it is closed, the data groups on this node answer no client.</summary>
+    public ArchiveGate ArchiveGate => Core.ArchiveGate;
 
     /// <summary>Whether the cluster pauses for the promotion of a standby, as applied here.</summary>
     public bool IsPaused => Core.Records.PausedHistory is not 0 and var history && Core.HasHistory(history);
@@ -344,6 +341,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     {
         var next = new ReplicaRuntime(this, _options, _devices with { Engine = engine }, _log, _metrics, _writer);
         (next.Core.Layer, next.Placement.AvoidsRecoveringReplicas) = (Layer, true);
+        next.Core.ArchiveGate = ArchiveGate;
         _runtime = next;
         next.Start();
     }

@@ -194,9 +194,9 @@ internal sealed class ClientRequests
     /// <summary>Entries are committed.</summary>
     public void Committed(IReadOnlyList<Entry> entries) => _writes.Committed(entries);
 
-    /// <summary>Completes the writes of an applied entry. A new leader may have proposed them before it has applied a pause.</summary>
+    /// <summary>Completes the writes of an applied entry. They may have been proposed before a pause, or before a freeze.</summary>
     public void Applied(AppliedEntry entry, ApplyTimes times) =>
-        _writes.Applied(entry, _raft.Leader, times, acknowledges: _pause.IsPaused ? _pause.Admits : null);
+        _writes.Applied(entry, _raft.Leader, times, acknowledges: _pause.HoldsWrites ? _pause.Admits : null);
 
     /// <summary>Executes the queries whose read index has been applied.</summary>
     public void Answer(EntryApplier applier)

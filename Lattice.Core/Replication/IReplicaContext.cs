@@ -25,7 +25,7 @@ internal interface IReplicaContext
     /// <summary>Whether the node has met a later history of its cluster, so that its replicas have to end.</summary>
     bool HasHistoryEnded { get; }
 
-    /// <summary>Whether the node has just started, and does not know yet whether a standby has taken the cluster's place.</summary>
+    /// <summary>Whether the node has just started or was frozen, and does not know yet whether a standby has taken over.</summary>
     bool AwaitsArchive { get; }
 
     /// <summary>Whether this node would be a bad leader at present. It still leads if it wins an election.</summary>

@@ -32,7 +32,7 @@ internal sealed class PauseGate(StateMachine state, IReplicaContext context)
     }
 
     /// <summary>An empty read only confirms the leader, which the archiver needs.</summary>
-    public bool RefusesRead(ReadOnlySpan<byte> batch) => IsPaused && !IsSystemGroup && !batch.SequenceEqual(EmptyRead);
+    public bool RefusesRead(ReadOnlySpan<byte> batch) => HoldsWrites && !IsSystemGroup && !batch.SequenceEqual(EmptyRead);
 
     /// <summary>Whether a write is the nodes' own bookkeeping, which no client misses on the standby.</summary>
     public bool Admits(ReadOnlySpan<byte> batch) => IsSystemGroup ? !OperatorRecords.AreIn(batch) : IsOfArchiver(batch);

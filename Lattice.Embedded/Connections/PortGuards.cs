@@ -25,9 +25,9 @@ internal sealed class PortGuards(NodeSettings settings, ConnectionLog log)
         });
     }
 
-    public static void Use(IConnectionBuilder connections, NodePort port)
+    public static void Use(IConnectionBuilder connections, NodePort port, IServiceProvider? node = null)
     {
-        PortGuard guard = connections.ApplicationServices.GetRequiredService<PortGuards>().Create(port);
+        PortGuard guard = (node ?? connections.ApplicationServices).GetRequiredService<PortGuards>().Create(port);
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
     }
 

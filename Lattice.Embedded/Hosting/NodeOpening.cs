@@ -17,7 +17,8 @@ internal sealed class NodeOpening(
     SiloEquipment equipment,
     NodeSettings settings,
     IServerFeatures server,
-    IOptions<ClusterOptions> cluster
+    IOptions<ClusterOptions> cluster,
+    IStandbyEquipment? standby = null
 )
 {
     private readonly Lock _gate = new();
@@ -41,7 +42,7 @@ internal sealed class NodeOpening(
     private async Task<(ReplicaHost, int)> OpenOnceAsync()
     {
         new RestoreAtStart(settings, new PhysicalDisk()).NoteStart();
-        await lifeCycle.OpenAsync(equipment).ConfigureAwait(false);
+        await lifeCycle.OpenAsync(equipment, standby).ConfigureAwait(false);
         int generation = SiloGeneration.Next(
             lifeCycle.Replicas.Disk,
             settings.Storage.DataDirectory,

@@ -17,7 +17,6 @@ internal static partial class ConnectionGuards
         services.TryAddSingleton<AccessLog>();
         if (security.Tls is not null)
         {
-            // First, so that TLS is the outermost layer.
             AddTls(services, security.Tls, ClientsOf(security));
         }
 
@@ -26,23 +25,32 @@ internal static partial class ConnectionGuards
             services.AddSingleton(_ => ClusterSecret.Read(security.ClusterSecretFile));
             services.AddSingleton<SiloConnectionGuard>();
             services.AddSingleton<OutgoingSiloConnectionGuard>();
-            services.Configure<SiloConnectionOptions>(o =>
-                o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>())
-            );
         }
 
-        services.Configure<SiloConnectionOptions>(o => o.ConfigureSiloOutboundConnection(ProtectOutgoing));
+        services.Configure<SiloConnectionOptions>(o =>
+        {
+            o.ConfigureSiloInboundConnection(ProtectIncoming);
+            o.ConfigureSiloOutboundConnection(ProtectOutgoing);
+        });
     }
 
-    /// <summary>Adds the <see cref="OwnUserGuard"/>, and applies it to the port of nodes. Call it after <see cref="AddTo"/>.</summary>
+    /// <summary>Adds the <see cref="OwnUserGuard"/>.</summary>
     /// <param name="services">Those of the silo.</param>
     /// <param name="dataDirectory">That of the node; null for a silo without a node.</param>
-    public static void AdmitOnlyOwnUser(IServiceCollection services, string? dataDirectory)
-    {
+    public static void AdmitOnlyOwnUser(IServiceCollection services, string? dataDirectory) =>
         services.AddSingleton(provided => new OwnUserGuard(provided.GetRequiredService<AccessLog>(), dataDirectory));
-        services.Configure<SiloConnectionOptions>(o =>
-            o.ConfigureSiloInboundConnection(connections => OwnUserGuard.Close(connections, "a connection to the port of nodes"))
-        );
+
+    /// <summary>Adds TLS, the proof of the secret and the check of the user to the port of nodes, if they apply.</summary>
+    public static void ProtectIncoming(IConnectionBuilder connections)
+    {
+        const string What = "a connection to the port of nodes";
+        connections.ApplicationServices.GetService<TlsEndpoints>()?.Guard(connections, TlsPeer.Node, What);
+        if (connections.ApplicationServices.GetService<SiloConnectionGuard>() is not null)
+        {
+            connections.UseMiddleware<SiloConnectionGuard>();
+        }
+
+        OwnUserGuard.Close(connections, What);
     }
 
     /// <summary>Adds the check of the user, TLS and the proof of the secret to a connection to another node, if they apply.</summary>
@@ -72,14 +80,10 @@ internal static partial class ConnectionGuards
         });
         services.AddSingleton<TlsEndpoints>();
         services.Configure<SiloConnectionOptions>(o =>
-        {
-            o.ConfigureSiloInboundConnection(c =>
-                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Node, "a connection to the port of nodes")
-            );
             o.ConfigureGatewayInboundConnection(c =>
                 c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, clients, "a connection to the gateway")
-            );
-        });
+            )
+        );
     }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Problem} The previous certificates stay in use")]

@@ -1,15 +1,20 @@
+using System.Net;
 using Lattice.Node.Admission;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Runtime.Messaging;
 
 namespace Lattice.Embedded.Security;
 
 /// <summary>Requires a proof of the cluster secret from every peer that connects to the silo port.</summary>
-internal sealed class SiloConnectionGuard(ClusterSecret secret, ILocalSiloDetails self, AccessLog log) : IConnectionMiddleware
+internal sealed class SiloConnectionGuard(ClusterSecret secret, IOptions<EndpointOptions> endpoints, AccessLog log) : IConnectionMiddleware
 {
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
-        string? problem = await secret.AcceptAsync(context, self.SiloAddress.Endpoint).ConfigureAwait(false);
+        // The silo's own address has a generation, which a node gets only when it no longer follows a primary.
+        var self = new IPEndPoint(endpoints.Value.AdvertisedIPAddress, endpoints.Value.SiloPort);
+        string? problem = await secret.AcceptAsync(context, self).ConfigureAwait(false);
         if (problem is null)
         {
             await next(context).ConfigureAwait(false);

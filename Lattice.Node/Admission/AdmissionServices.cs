@@ -50,14 +50,15 @@ public static class AdmissionServices
 
     private static TokenStore CreateTokenStore(IServiceProvider services)
     {
-        // The replicas are opened after the file is validated.
+        // The replicas are opened after the file is validated, and after the node has followed a primary.
+        FollowedTokens followed = services.GetRequiredService<FollowedTokens>();
         var host = new Lazy<ReplicaHost>(services.GetRequiredService<ReplicaHost>);
         var withdrawals = new Lazy<NodeWithdrawals>(services.GetRequiredService<NodeWithdrawals>);
         return new TokenStore(
             services.GetRequiredService<ITokenFile>(),
             services.GetRequiredService<ILogger<TokenStore>>(),
-            () => host.Value.Tokens,
-            () => withdrawals.Value.Current
+            () => followed() ?? host.Value.Tokens,
+            () => followed() is null ? withdrawals.Value.Current : WithdrawalList.None
         );
     }
 }

@@ -28,6 +28,26 @@ internal sealed partial class ArchiveLog(NodeInfo node, ArchiveState state, ILog
         state.ProbeFailure = failure;
     }
 
+    /// <param name="isOwn">Whether the failure concerns the cluster's own archive, and not that of the other site.</param>
+    public void ReportWatch(bool isOwn, string? failure)
+    {
+        LogChange(isOwn ? state.OwnWatchFailure : state.SourceWatchFailure, failure);
+        if (isOwn)
+        {
+            state.OwnWatchFailure = failure;
+        }
+        else
+        {
+            state.SourceWatchFailure = failure;
+        }
+    }
+
+    public void ReportRequests(string? failure)
+    {
+        LogChange(state.RequestFailure, failure);
+        state.RequestFailure = failure;
+    }
+
     public void ReportLoss(string cause, ulong nowMs)
     {
         string text =
@@ -64,8 +84,8 @@ internal sealed partial class ArchiveLog(NodeInfo node, ArchiveState state, ILog
     [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster serves again, because the promotion of its standby was given up")]
     public partial void Resumes();
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "It is unknown whether a standby asks for a pause")]
-    public partial void RequestIsUnread(Exception cause);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster serves again, because {Who} has ended its pause")]
+    public partial void IsResumedBy(string who);
 
     private void LogChange(string? before, string? after)
     {

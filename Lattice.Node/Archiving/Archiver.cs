@@ -18,16 +18,16 @@ internal sealed class Archiver(
     ArchivedCluster cluster,
     SnapshotBarrier barrier,
     PauseRecords pauses,
+    StandbyRequests requests,
     ArchiveState state,
     ArchiveLog log,
-    HistoryWatch histories,
+    ArchivedHistories histories,
     FlushRequests flushes,
     SnapshotRequests snapshots,
     NodeWithdrawals withdrawals
 ) : BackgroundService
 {
     private TimelineEnd? _ended;
-    private (ulong TimelineId, long At)? _closed;
     private int _failedCaptures;
 
     private ArchivePolicy Policy => node.Archive!;
@@ -71,7 +71,7 @@ internal sealed class Archiver(
             return;
         }
 
-        RequireNoPromotion(choice);
+        await RequireNoPromotionAsync(choice);
         WithdrawClaim(choice);
         History? history = cluster.History;
         ClusterCapture? first = null;
@@ -95,7 +95,7 @@ internal sealed class Archiver(
             check,
             new SnapshotSchedule(cluster, barrier, Policy, own.Timeline, state, snapshots)
         );
-        var handover = new Handover(cluster, Policy, own.Timeline, pauses, log);
+        var handover = new Handover(cluster, Policy, own.Timeline, requests, pauses, log);
         Task handingOver = handover.RunAsync(ended.Token);
         try
         {
@@ -116,19 +116,20 @@ internal sealed class Archiver(
     }
 
     /// <summary>A new timeline would take the number of the seal, and so defeat a promotion that is about to succeed.</summary>
-    private void RequireNoPromotion(TimelineChoice choice)
+    private async Task RequireNoPromotionAsync(TimelineChoice choice)
     {
         if (choice.Own is not { IsClosed: true, Timeline: var closed } || !cluster.HasHistoryOf(closed.Header))
         {
             return;
         }
 
-        _closed = _closed?.TimelineId == closed.Header.Id ? _closed : (closed.Header.Id, cluster.Time.GetTimestamp());
-        if (cluster.Time.GetElapsedTime(_closed!.Value.At) < Policy.LongestPromotion)
+        // A closed timeline takes no further writes, so only a pause that has lasted since its end can be confirmed.
+        bool wasPaused = choice.Own.Last.Marks.HasFlag(SegmentMarks.Paused);
+        if (await requests.AnswerAsync(closed.Header.Id, closed.OpenNotes(), () => wasPaused && cluster.IsPaused))
         {
             throw new ArchiveException(
-                $"A standby has closed timeline {closed.Number} for its promotion. If that was interrupted, repeat 'lattice admin promote' "
-                    + $"there. Otherwise this cluster begins another timeline after {Policy.LongestPromotion.TotalMinutes:0} minutes."
+                $"A standby has closed timeline {closed.Number} for its promotion. If that is given up, this cluster begins another "
+                    + "timeline within a minute."
             );
         }
     }

@@ -11,12 +11,15 @@ internal static class ArchivingServices
             .AddSingleton<ArchivedCluster>()
             .AddSingleton<SnapshotBarrier>()
             .AddSingleton<PauseRecords>()
+            .AddSingleton<StandbyRequests>()
+            .AddSingleton<ForcedResumption>()
             .AddSingleton<ArchiveLog>()
             .AddSingleton<FlushRequests>()
             .AddSingleton<SnapshotRequests>()
             .AddSingleton<Archiver>()
-            .AddSingleton<HistoryWatch>()
-            .AddHostedService(static provided => provided.GetRequiredService<HistoryWatch>())
-            .AddHostedService<SecondPrimaryWatch>()
-            .AddHostedService<TargetProbe>();
+            .AddSingleton<ArchivedHistories>()
+            .AddSingleton<TargetProbe>()
+            .AddSingleton<OtherPrimary>()
+            .AddSingleton<TargetWatch>()
+            .AddHostedService(static provided => provided.GetRequiredService<TargetWatch>());
 }

@@ -1,4 +1,3 @@
-using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Hosting;
 
@@ -8,16 +7,23 @@ namespace Lattice.Node.Archiving;
 /// Pauses the cluster while a standby asks for that (<c>docs/internals/standby.md</c>). It runs beside the <see cref="TimelineWriter"/>,
 /// which marks the segments.
 /// </summary>
-internal sealed class Handover(ArchivedCluster cluster, ArchivePolicy policy, Timeline timeline, PauseRecords records, ArchiveLog log)
+internal sealed class Handover(
+    ArchivedCluster cluster,
+    ArchivePolicy policy,
+    Timeline timeline,
+    StandbyRequests requests,
+    PauseRecords records,
+    ArchiveLog log
+)
 {
     private static readonly TimeSpan LongestInterval = TimeSpan.FromSeconds(2);
 
+    private readonly PromotionNotes _notes = timeline.OpenNotes();
     private volatile Pause? _pause;
     private volatile TaskCompletionSource? _resumption;
-    private long? _askedAt;
 
-    /// <summary>The present pause of all groups; null if there is none.</summary>
-    public Pause? Present => _pause;
+    /// <summary>The present pause of all groups; null if there is none. An operator may have ended it.</summary>
+    public Pause? Present => cluster.IsPaused ? _pause : null;
 
     /// <summary>The writer completes it with a segment that it takes from now on; null if nothing waits for one.</summary>
     public TaskCompletionSource? Resumption => _resumption is { Task.IsCompleted: false } waiting ? waiting : null;
@@ -25,42 +31,44 @@ internal sealed class Handover(ArchivedCluster cluster, ArchivePolicy policy, Ti
     /// <summary>Ends without an exception.</summary>
     public async Task RunAsync(CancellationToken ended)
     {
+        long workedAt = cluster.Time.GetTimestamp();
         while (!ended.IsCancellationRequested)
         {
             try
             {
                 await StepAsync(ended);
+                workedAt = cluster.Time.GetTimestamp();
+                log.ReportRequests(failure: null);
             }
             catch (Exception e)
             {
-                // Whatever the target's SDK throws, the node goes on. The writer reports a failing target.
-                log.RequestIsUnread(e);
+                // Whatever the target's SDK throws, the node goes on. A short failure delays no promotion.
+                bool lasts = !ended.IsCancellationRequested && cluster.Time.GetElapsedTime(workedAt) > 2 * policy.Interval;
+                log.ReportRequests(lasts ? $"The cluster cannot answer a standby in {policy.Address}: {e.Message}" : null);
             }
 
             TimeSpan interval = policy.Pause < LongestInterval ? policy.Pause : LongestInterval;
+
+            // Clients wait meanwhile.
+            interval = _pause is null ? interval : interval / 5;
             await Task.Delay(interval, cluster.Time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        log.ReportRequests(failure: null);
     }
 
     private async Task StepAsync(CancellationToken ended)
     {
-        PromotionRequest? request = await timeline.Request.FindAsync();
-        _askedAt = request is null ? null : _askedAt ?? cluster.Time.GetTimestamp();
-        if (_askedAt is not { } askedAt)
+        _pause = Present;
+        if (!await requests.AnswerAsync(timeline.Header.Id, _notes, () => Present is { IsArchived: true }))
         {
             await ResumeAsync(ended);
         }
-        else if (cluster.Time.GetElapsedTime(askedAt) > policy.LongestPause)
-        {
-            // The command that has asked was killed.
-            await timeline.Request.DeleteAsync();
-            _askedAt = null;
-        }
-        else if (_pause?.Request != request!.Id && cluster.History is { } history && await records.ReadAsync() is { } revisions)
+        else if (_pause is null && cluster.History is { } history && await records.ReadAsync() is { } revisions)
         {
             if (await records.PauseAsync(revisions, history.Id))
             {
-                _pause = new Pause(request.Id);
+                _pause = new Pause();
                 log.Pauses();
             }
         }
@@ -84,12 +92,12 @@ internal sealed class Handover(ArchivedCluster cluster, ArchivePolicy policy, Ti
     }
 
     /// <summary>One pause of all groups.</summary>
-    public sealed class Pause(long request)
+    public sealed class Pause
     {
-        /// <summary>Id of the request that it answers.</summary>
-        public long Request => request;
-
         /// <summary>Whether the writer has collected all entries that were committed when it began.</summary>
         public bool IsCollected { get; set; }
+
+        /// <summary>Whether the timeline has a segment with these entries and the mark.</summary>
+        public bool IsArchived { get; set; }
     }
 }

@@ -30,7 +30,7 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
         ArchiveRoot root,
         ArchivedCluster cluster,
         ArchiveState state,
-        HistoryWatch histories,
+        ArchivedHistories histories,
         TimelineEnd? ended
     )
     {

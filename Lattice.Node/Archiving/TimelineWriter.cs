@@ -74,7 +74,9 @@ internal sealed class TimelineWriter(
 
             StartWriteIfDue(ended);
             upkeep.Continue(_archived);
-            await flushes.PauseAsync(pause, ended);
+
+            // Clients wait for the confirmation.
+            await flushes.PauseAsync(handover.Present is { IsArchived: false } && pause > BusyPause ? BusyPause : pause, ended);
         }
 
         return null;
@@ -93,6 +95,7 @@ internal sealed class TimelineWriter(
         if (isWritten)
         {
             _resumption?.TrySetResult();
+            _marked?.IsArchived = true;
         }
 
         return isWritten;

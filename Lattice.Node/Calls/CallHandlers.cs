@@ -1,3 +1,4 @@
+using Lattice.Node.Archiving;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Status;
@@ -20,6 +21,7 @@ internal sealed class CallHandlers(
     TokenService tokens,
     ClusterUsage usage,
     IEtcdCalls etcd,
+    ForcedResumption resumption,
     AuditTrail audit,
     TimeProvider time
 )
@@ -33,6 +35,7 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.StopNode, (a, _) => relay.StopAsync(a.Node));
         calls.Map(AdminCalls.Drill, (a, caller) => relay.DrillAsync(a.Node, a.Kind, a.Group, caller.Describe(a.Who)));
         calls.Map(AdminCalls.AcknowledgeRebuild, (a, caller) => relay.AcknowledgeRebuildAsync(a.Node, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.Resume, (a, caller) => resumption.RunAsync(caller.Describe(a.Who)));
         calls.Map(AdminCalls.Verify, (a, _) => relay.VerifyAsync(a.Node, a.Begin));
         calls.Map(AdminCalls.BackupOpen, (a, caller) => relay.OpenBackupAsync(a with { Who = caller.Describe(a.Who) }));
         calls.Map(AdminCalls.BackupRead, (a, _) => relay.ReadBackupAsync(a.Node, a.Id, a.Number));

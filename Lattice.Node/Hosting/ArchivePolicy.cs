@@ -23,11 +23,8 @@ public sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTarg
     /// <summary>Time between two checks of the target, and between two deletions of old objects.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Time for which the cluster pauses, if the standby that has asked for it does not close the timeline.</summary>
-    public TimeSpan LongestPause { get; init; } = TimeSpan.FromMinutes(1);
-
-    /// <summary>Time for which the cluster waits for the seal, after a standby has closed the timeline.</summary>
-    public TimeSpan LongestPromotion { get; init; } = TimeSpan.FromMinutes(10);
+    /// <summary>Time for which the request of a promotion holds without a renewal, on both sites.</summary>
+    public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(25);
 
     /// <summary>Returns null if the settings name no target.</summary>
     internal static ArchivePolicy? Of(ArchiveSettings settings)

@@ -1,4 +1,5 @@
 using Lattice.Archive.Backups;
+using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Histories;
@@ -15,9 +16,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Lattice.Node.LifeCycle;
 
 /// <summary>
-/// Opens, serves, halts, rebuilds and restores a node, in the order of <see cref="NodePhase"/>. The command line, a silo and the
-/// simulator all drive this class. The lock of the data directory keeps those of different processes apart. A crash at any point leaves
-/// a directory with which the next start either goes on, or which it refuses with a remedy.
+/// Lets a node follow, and opens, serves, halts, rebuilds and restores it, in the order of <see cref="NodePhase"/>. The command line, a
+/// silo and the simulator all drive this class. The lock of the data directory keeps those of different processes apart. A crash at any
+/// point leaves a directory with which the next start either goes on, or which it refuses with a remedy.
 /// </summary>
 public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
@@ -30,6 +31,7 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
     private volatile NodePhase _phase;
     private volatile TaskCompletionSource _nextRebuild = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _rebuild = Task.CompletedTask;
+    private volatile StandbyNode? _standby;
     private INodeEquipment? _equipment;
     private IDirectoryLock? _held;
     private IStateEngine? _engine;
@@ -77,9 +79,13 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
         return _mark.Exists ? _mark.Clear(who, time.GetUtcNow()) : null;
     }
 
-    /// <summary>Locks and opens the data directory. It waits only if a diverged node has to ask the others before it is rebuilt.</summary>
+    /// <summary>
+    /// Locks and opens the data directory. A node of a standby follows first. Otherwise this waits only if a diverged node has to ask the
+    /// others before it is rebuilt.
+    /// </summary>
+    /// <param name="standby">Null if the host cannot run a standby.</param>
     /// <exception cref="UnclearedDivergenceException">The node has diverged, earlier or in the check of this start.</exception>
-    public async Task OpenAsync(INodeEquipment equipment)
+    public async Task OpenAsync(INodeEquipment equipment, IStandbyEquipment? standby = null)
     {
         Require(NodePhase.Closed);
         _equipment = equipment;
@@ -88,9 +94,10 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
         _held = disk.Directories.Lock(node.DataDirectory);
         try
         {
-            RefuseDataOfStandby();
-            await SettleDivergenceAsync().ConfigureAwait(false);
-            _replicas = OpenReplicas();
+            _replicas =
+                standby is null || node.Standby is null
+                    ? await OpenDataAsync().ConfigureAwait(false)
+                    : await OpenAfterFollowingAsync(standby).ConfigureAwait(false);
             _phase = NodePhase.Open;
         }
         catch (DiskFullException e)
@@ -104,6 +111,9 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
             throw;
         }
     }
+
+    /// <inheritdoc cref="Admission.FollowedTokens"/>
+    internal SystemValue? FindFollowedTokens() => _standby?.Tokens;
 
     /// <inheritdoc cref="INodeStart.ServeAsync"/>
     internal Task ServeAsync(
@@ -162,6 +172,46 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
             ? $"It keeps its data from before a divergence in {kept}. Move that folder to another volume or free other space"
             : $"Free space on the volume of {node.DataDirectory}";
         return $"Node {node.Node} cannot start without free space. {cause.Message} {remedy}, then start the node again.";
+    }
+
+    private async Task<ReplicaHost> OpenDataAsync()
+    {
+        RefuseDataOfStandby();
+        await SettleDivergenceAsync().ConfigureAwait(false);
+        return OpenReplicas();
+    }
+
+    /// <summary>A node with the data of a cluster serves it, unless a promotion has ended its history.</summary>
+    private async Task<ReplicaHost> OpenAfterFollowingAsync(IStandbyEquipment equipment)
+    {
+        AbandonedHistoryException? abandoned = null;
+        if (!StandbyNode.IsDue(node, disk))
+        {
+            try
+            {
+                return await OpenDataAsync().ConfigureAwait(false);
+            }
+            catch (AbandonedHistoryException e) when (e.Promoted is not null)
+            {
+                Interlocked.Exchange(ref _engine, null)?.Dispose();
+                abandoned = e;
+            }
+        }
+
+        await FollowAsync(equipment, abandoned).ConfigureAwait(false);
+        return await OpenDataAsync().ConfigureAwait(false);
+    }
+
+    private async Task FollowAsync(IStandbyEquipment equipment, AbandonedHistoryException? abandoned)
+    {
+        var standby = new StandbyNode(node, equipment.Devices);
+        await using (standby.ConfigureAwait(false))
+        {
+            standby.Open(abandoned);
+            (_standby, _phase) = (standby, NodePhase.Following);
+            await equipment.ListenWhileAsync(standby, standby.RunAsync).ConfigureAwait(false);
+            _standby = null;
+        }
     }
 
     /// <summary>Such nodes would begin an empty cluster.</summary>

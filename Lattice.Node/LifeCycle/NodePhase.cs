@@ -6,6 +6,9 @@ internal enum NodePhase
     /// <summary>The data directory is not in use. Only now can an operator restore it, or clear its divergence.</summary>
     Closed,
 
+    /// <summary>The node replays the archive of a primary, until it is promoted or its peers are a running cluster.</summary>
+    Following,
+
     /// <summary>The data is locked, checked and open. The replicas do not run yet.</summary>
     Open,
 

@@ -30,7 +30,7 @@ internal sealed class NodeStart(NodeLifeCycle lifeCycle, IServiceProvider servic
 
     public Task ServeAsync(Action<Exception> failed, CancellationToken stopping)
     {
-        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync(stopping);
+        Get<TargetWatch>().GuardClients(stopping);
         return lifeCycle.ServeAsync(Get<DivergenceHalt>(), [.. services.GetServices<IRebuildParticipant>()], failed, stopping);
     }
 

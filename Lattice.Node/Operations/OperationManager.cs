@@ -47,6 +47,9 @@ public sealed partial class OperationManager : IDisposable
     /// <summary>Returns the history with which the present nodes have taken over as a standby; null if they have not.</summary>
     internal Func<string?> Promotion { get; init; } = static () => null;
 
+    /// <summary>Returns the audit events of the promotions. They are part of the history, so no failure can leave one out.</summary>
+    internal Func<IEnumerable<AuditEvent>> PromotionEvents { get; init; } = static () => [];
+
     /// <summary>Creates the manager on a node. Its host has to keep one in the whole cluster.</summary>
     public static OperationManager Create(IServiceProvider node, IStateStore<JournalContent> store, ILogger logger) =>
         new(
@@ -61,6 +64,18 @@ public sealed partial class OperationManager : IDisposable
                 node.GetRequiredService<ReplicaHost>().History.Own?.Branches.LastOrDefault(branch => branch.IsPromotion) is { } last
                     ? History.Format(last.Id)
                     : null,
+            PromotionEvents = () =>
+                from branch in node.GetRequiredService<ReplicaHost>().History.Own?.Branches ?? []
+                where branch.PromotedBy is not null
+                let at = DateTimeOffset.FromUnixTimeMilliseconds((long)branch.BeganMs)
+                select new AuditEvent(
+                    at,
+                    branch.PromotedBy!,
+                    "promote the standby",
+                    "done",
+                    $"history {History.Format(branch.Id)}",
+                    Guid.Empty
+                ),
         };
 
     public async Task<OperationPlan> PlanAsync(OperationRequest request)
@@ -135,7 +150,7 @@ public sealed partial class OperationManager : IDisposable
         return new OperationHistory
         {
             Operations = [.. _running.Values.Select(r => r.Report).Concat(_ended).OrderByDescending(o => o.BeganAt)],
-            Events = [.. _events.OrderByDescending(e => e.At)],
+            Events = [.. _events.Concat(PromotionEvents()).OrderByDescending(e => e.At)],
             JournalFailure = _store.Failure,
         };
     }

@@ -43,6 +43,9 @@ internal sealed class Follower : IDisposable
     /// <summary>Null below the feature level of histories.</summary>
     public History? History => Loaded.Timeline.History ?? State.RecordedHistory;
 
+    /// <inheritdoc cref="LoadedState.ReachedMs"/>
+    public ulong ReachedMs => Loaded.ReachedMs;
+
     private LoadedState Loaded => _directory.File.State!;
 
     /// <summary>Replays the next segment, unless it has a write after a time. Returns whether it has.</summary>
@@ -76,7 +79,7 @@ internal sealed class Follower : IDisposable
     }
 
     /// <summary>Makes the state durable as it is, for a promotion. Returns null if a slot is in no group or in two.</summary>
-    public StandbyCut? TryCut(PromotionRequest request, bool isCurrent)
+    public StandbyCut? TryCut(PromotionOrder request, bool isCurrent)
     {
         bool isPaused = isCurrent && request.AtMs is null && Closing?.Marks.HasFlag(SegmentMarks.Paused) == true;
         bool isComplete = isPaused && State.TryReachPause(History!.Id);

@@ -9,7 +9,8 @@ public sealed record SiteAnswer(int Node, StandbyStatus? Standby, ulong[] Histor
 public interface IPromotionSite
 {
     /// <summary>Asks each node of the site once.</summary>
-    Task<SiteAnswer[]> AskNodesAsync(CancellationToken cancellation);
+    /// <param name="order">What they are to do; null: nothing. It needs the role <c>admin</c>.</param>
+    Task<SiteAnswer[]> AskNodesAsync(PromotionOrder? order, CancellationToken cancellation);
 
     /// <summary>Tells the operator of a step.</summary>
     void Tell(string progress);

@@ -5,7 +5,7 @@ using Lattice.Protocol.Threading;
 namespace Lattice.Node.Standby;
 
 /// <summary>
-/// The archive that a site writes as a primary. It may be lost with the other region, and must not hold up a promotion. So each answer is
+/// The archive that a site writes as a primary. It may be lost with the other region, and must not hold up a promotion. So the answer is
 /// false if it takes long or fails. The status of the cluster reports such a target.
 /// </summary>
 public sealed class OwnArchive(ArchiveRoot root, TimeProvider time)
@@ -16,11 +16,8 @@ public sealed class OwnArchive(ArchiveRoot root, TimeProvider time)
     internal Task<bool> IsTakenOverAsync(History history) =>
         AskAsync(async survey =>
             survey.Timelines.Any(timeline => timeline.Header.History?.HasTakenOverFrom(history) == true)
-            || (survey is { Current: { } current, Seal: null } && await current.Request.FindAsync() is not null)
+            || (survey is { Current: { } current, Seal: null } && await current.OpenNotes().ReadAsync() is { IsRequest: true })
         );
-
-    internal Task<bool> IsOfOtherClusterAsync(ulong cluster) =>
-        AskAsync(survey => Task.FromResult(survey.Timelines.Any(timeline => timeline.Header.ClusterId != cluster)));
 
     private async Task<bool> AskAsync(Func<SourceSurvey, Task<bool>> question)
     {

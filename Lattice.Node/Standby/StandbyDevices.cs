@@ -2,6 +2,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Node.Peers;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Standby;
 
@@ -14,5 +15,10 @@ public sealed record StandbyDevices(
     Func<string, IStateEngine> OpenEngine,
     IPeerConnector Peers,
     TimeProvider Time,
-    Random Random
-);
+    Random Random,
+    ILogger Logger
+)
+{
+    /// <summary>Limits the reads of the scrub after its first round; 0: there is no further one.</summary>
+    public long ScrubBytesPerSecond { get; init; }
+}

@@ -26,6 +26,9 @@ internal sealed record StandbyFile(Member Self, ulong[] Ended, int Version = 1)
 
     public StandbyCut? Cut { get; init; }
 
+    /// <summary>The seal of a promotion without a source that the node has agreed to. It agrees to no other.</summary>
+    public TimelineHeader? Accepted { get; init; }
+
     /// <summary>The seal that promotes the node. With it, a start only completes the takeover.</summary>
     public TimelineHeader? Seal { get; init; }
 

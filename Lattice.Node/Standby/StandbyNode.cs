@@ -4,22 +4,20 @@ using Lattice.Archive.Timelines;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
+using Lattice.Core.Groups;
 using Lattice.Core.Histories;
 using Lattice.Core.Replay;
-using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 using Lattice.Node.Hosting;
-using Lattice.Node.Peers;
 using Lattice.Node.Settings;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Standby;
 
 /// <summary>
 /// Runs a node as part of a standby, until its data directory is that of an ordinary node (<c>docs/internals/standby.md</c>). The nodes of
-/// a standby do not talk to each other. All that they have to agree on is in the source.
+/// a standby only check that they reach each other. They agree through the source, and through the command that promotes them.
 /// </summary>
 public sealed class StandbyNode : IAsyncDisposable
 {
@@ -28,17 +26,22 @@ public sealed class StandbyNode : IAsyncDisposable
     private readonly StandbyLog _log;
     private readonly StandbyDirectory _directory;
     private readonly StandbyReplica _replica;
-    private IDirectoryLock? _held;
+    private readonly StandbyReadiness _readiness;
+    private readonly ReceivedOrders _orders;
     private volatile StandbyStatus _status = null!;
     private volatile SystemValue _tokens = SystemValue.None;
     private string _tokenNames = "";
     private string? _haltCause;
-    private long? _peersAskedAt;
+    private PromotionOrder? _order;
 
-    public StandbyNode(NodeInfo node, StandbyDevices devices, ILogger logger)
+    internal StandbyNode(NodeInfo node, StandbyDevices devices)
     {
-        (_node, _devices, _log, _directory) = (node, devices, new StandbyLog(logger), new StandbyDirectory(devices));
+        (_node, _devices, _log, _directory) = (node, devices, new StandbyLog(devices.Logger), new StandbyDirectory(devices));
         _replica = new StandbyReplica(node, _directory, devices, _log);
+        (_readiness, _orders) = (
+            new StandbyReadiness(node, devices, _replica),
+            new ReceivedOrders(Policy.Source.LongestPause, devices.Time)
+        );
     }
 
     private enum Next
@@ -60,10 +63,13 @@ public sealed class StandbyNode : IAsyncDisposable
     /// <summary>The access tokens of the primary. Any thread.</summary>
     internal SystemValue Tokens => _tokens;
 
+    /// <summary>Any thread.</summary>
+    internal VolumeSpace Space => _readiness.Space;
+
     private StandbyPolicy Policy => _node.Standby!;
 
     /// <summary>Whether a node starts as a standby. One with the data of a cluster serves it, until a promotion ends its history.</summary>
-    public static bool IsDue(NodeInfo node, IDisk disk) =>
+    internal static bool IsDue(NodeInfo node, IDisk disk) =>
         node.Standby is not null
         && (StandbyFile.Exists(disk, node.DataDirectory) || !StandbyDirectory.HasDataOfNode(disk, node.DataDirectory));
 
@@ -75,12 +81,10 @@ public sealed class StandbyNode : IAsyncDisposable
             select Path.Combine(directory, name),
         ];
 
-    /// <summary>Locks and opens the data directory.</summary>
+    /// <summary>Opens the data directory, which the caller has locked.</summary>
     /// <param name="abandoned">Why the node has refused to start with the data that it has; null if it has not.</param>
-    public void Open(AbandonedHistoryException? abandoned)
+    internal void Open(AbandonedHistoryException? abandoned)
     {
-        _devices.Disk.CreateDirectory(_node.DataDirectory);
-        _held = _devices.Disk.Directories.Lock(_node.DataDirectory);
         _directory.Open(abandoned);
         if (_directory.File.Former is { HasLaterWrites: true } former)
         {
@@ -89,11 +93,11 @@ public sealed class StandbyNode : IAsyncDisposable
 
         _haltCause = HaltReport.ReadCause(_devices.Disk, _node.DataDirectory);
         _log.Begins(Policy.Source.Address);
-        Publish(source: null, failure: null);
+        Publish(source: null, failure: null, lacksSource: false);
     }
 
     /// <summary>Follows the source. Returns when the node is promoted, or its peers are a running cluster.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(CancellationToken stopping)
     {
         Next next = _directory.File.Seal is null ? await FollowAsync(stopping) : Next.TakeOver;
         await _replica.DisposeAsync();
@@ -109,11 +113,10 @@ public sealed class StandbyNode : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _replica.DisposeAsync();
-        _held?.Dispose();
-    }
+    /// <summary>Takes the order of an operator with the role <c>admin</c>. Any thread.</summary>
+    internal void Obey(PromotionOrder order) => _orders.Add(order);
+
+    public ValueTask DisposeAsync() => _replica.DisposeAsync();
 
     private async Task<Next> FollowAsync(CancellationToken stopping)
     {
@@ -139,40 +142,34 @@ public sealed class StandbyNode : IAsyncDisposable
                 }
 
                 // A promotion waits for each step of the node.
-                TimeSpan pause = _status.Request is null ? Policy.Source.Pause : Policy.Source.Pause / 5;
-                await Task.Delay(next == Next.Continue ? TimeSpan.Zero : pause, _devices.Time, stopping);
+                TimeSpan pause = _order is null ? Policy.Source.Pause : Policy.Source.Pause / 5;
+                await _orders.WaitAsync(next == Next.Continue ? TimeSpan.Zero : pause, stopping);
             }
         }
         finally
         {
             await ended.CancelAsync();
+            await _readiness.StopAsync();
             target?.Dispose();
         }
     }
 
     private async Task<Next> TryStepAsync(Func<SourceWatch> connect, CancellationToken stopping)
     {
-        SourceWatch? source = null;
-        string? failure = null;
-        try
-        {
-            source = connect();
-            await source.RenewAsync(_directory.File.Self, _replica.IsUnsettled && _haltCause is null);
-        }
-        catch (Exception e) when (!stopping.IsCancellationRequested)
-        {
-            // Whatever the target's SDK throws, the node goes on.
-            failure = $"Node {_node.Node} cannot read {Policy.Source.Address}: {e.Message}";
-        }
-
+        // The order first: the replay has to see all that was in the source when it was given.
+        PromotionOrder? received = _orders.Find(_directory.File.Self);
+        (SourceWatch? source, string? failure) = await TryRenewAsync(connect, received, stopping);
+        bool lacksSource = failure is not null || source!.Survey is { Current: null, Seal: null };
         Next next = Next.Pause;
         try
         {
+            await AdoptAsync(received, source?.Survey);
+            await _readiness.ContinueAsync();
             next = await StepAsync(source, isRenewed: failure is null);
         }
-        catch (Exception e) when (e is ReplayException or StateDivergenceException)
+        catch (Exception e) when (e is ReplayException or StateDivergenceException or DamagedRowsException)
         {
-            Halt(e.Message);
+            await HaltAsync(e is DamagedRowsException ? e.Message : $"Its replay differs from the primary. {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or StateEngineException or CatalogFormatException)
         {
@@ -186,58 +183,147 @@ public sealed class StandbyNode : IAsyncDisposable
                     or UnauthorizedAccessException
             )
             {
-                _replica.Close();
+                await _replica.CloseAsync();
             }
         }
 
-        Publish(source, failure);
+        Publish(source, failure, lacksSource);
         return next;
+    }
+
+    private async Task<(SourceWatch? Source, string? Failure)> TryRenewAsync(
+        Func<SourceWatch> connect,
+        PromotionOrder? order,
+        CancellationToken stopping
+    )
+    {
+        // A lost source may take long for each request.
+        if (order?.Seal == PromotionOrder.NoSource)
+        {
+            return (null, $"Node {_node.Node} is being promoted without {Policy.Source.Address}.");
+        }
+
+        SourceWatch? source = null;
+        try
+        {
+            source = connect();
+            await source.RenewAsync(_haltCause is null && (_replica.IsUnsettled || _readiness.Primary.IsOverdue));
+        }
+        catch (Exception e) when (!stopping.IsCancellationRequested)
+        {
+            // Whatever the target's SDK throws, the node goes on.
+            return (source, $"Node {_node.Node} cannot read {Policy.Source.Address}: {e.Message}");
+        }
+
+        try
+        {
+            await _readiness.Primary.StepAsync(source, isPromoting: order is not null);
+        }
+        catch (Exception) when (!stopping.IsCancellationRequested)
+        {
+            // The node says that it has no answer, and its test of the source has the cause. The replay needs only to read.
+        }
+
+        return (source, null);
+    }
+
+    /// <summary>An order is void once another header has the number of its seal.</summary>
+    private async Task AdoptAsync(PromotionOrder? received, SourceSurvey? survey)
+    {
+        bool isValid = received?.Seal == PromotionOrder.NoSource || (received is not null && received.Seal == survey?.NextNumber);
+        (PromotionOrder? before, _order) = (_order, isValid ? received : null);
+        if (before is null && _order is not null)
+        {
+            await _readiness.RepeatAsync();
+        }
     }
 
     private async Task<Next> StepAsync(SourceWatch? source, bool isRenewed)
     {
-        if (_directory.File.Cut is { } cut)
+        bool isServed = await ArePeersRunningAsync(source?.Survey);
+        if (TryTakeSealOfOrder())
         {
-            return isRenewed ? await AwaitSealAsync(cut, source!) : Next.Pause;
+            return Next.TakeOver;
         }
 
-        if (await ArePeersRunningAsync(source?.Survey))
+        // A node with a cut may be a participant of the promotion that its peers have completed.
+        if (isServed && (_directory.File.Cut is null or { Seal: PromotionOrder.NoSource } || _directory.File.Accepted is not null))
         {
             return Next.Join;
         }
 
-        if (_haltCause is not null)
+        if (_haltCause is null)
         {
-            return Next.Pause;
+            _replica.Open();
+            await _replica.ScrubAsync();
         }
 
-        _replica.Open();
-        if (!isRenewed)
+        if (_directory.File.Cut is { } cut)
         {
-            return Next.Pause;
+            bool awaitsSource = isRenewed && cut.Seal != PromotionOrder.NoSource && _directory.File.Accepted is null;
+            return awaitsSource ? await AwaitSealAsync(cut, source!) : Next.Pause;
         }
 
-        if (await _replica.ReplayAsync(source!))
+        return _haltCause is null ? await ReplayAsync(isRenewed ? source : null) : Next.Pause;
+    }
+
+    /// <param name="source">Null if it cannot be read.</param>
+    private async Task<Next> ReplayAsync(SourceWatch? source)
+    {
+        if (source is not null && await _replica.ReplayAsync(source, _order))
         {
             return Next.Continue;
         }
 
-        if (source!.IsClosed && _replica.Follower is { } follower && FindObstacle(source.Request) is null)
+        // A promotion counts on the state that the node has reported.
+        if (_order is null && source is not null)
         {
-            GetReady(follower, source.Request!);
+            await _replica.RenewAsync(source);
         }
 
-        await _replica.RenewAsync(source);
+        if (_order is { Kind: >= OrderKind.Cut } order && (source is not null || order.Seal == PromotionOrder.NoSource))
+        {
+            GetReady(order, isCurrent: source is not null && _replica.IsCurrent);
+        }
+
         return Next.Pause;
     }
 
-    private void GetReady(Follower follower, PromotionRequest request)
+    private void GetReady(PromotionOrder order, bool isCurrent)
     {
-        if (follower.TryCut(request, _replica.IsCurrent) is { } cut)
+        if (_readiness.FindObstacle(order) is null && _replica.Follower?.TryCut(order, isCurrent) is { } cut)
         {
             _directory.Save(_directory.File with { Cut = cut });
             _log.IsReady(Moment.Text(cut.UntilMs));
         }
+    }
+
+    /// <summary>The node's part of <see cref="SealWithoutSource"/>. Returns whether it is to take over.</summary>
+    private bool TryTakeSealOfOrder()
+    {
+        StandbyFile file = _directory.File;
+        if (
+            file is { Accepted: null, Cut: not null }
+            && _order is { Kind: OrderKind.Accept, Header: { } offered }
+            && _order.Acceptor == _node.Node
+        )
+        {
+            _directory.Save(file with { Accepted = offered });
+        }
+
+        if (file.Accepted is not { History: { Branches: [.., var branch] } history } seal || !branch.Participants.Contains(file.Self))
+        {
+            return false;
+        }
+
+        bool isAgreed =
+            _readiness.Peers.Histories.Contains(history.Id) || (_order?.Kind == OrderKind.TakeOver && _order.Header?.Id == seal.Id);
+        if (isAgreed)
+        {
+            _directory.Save(file with { Seal = seal });
+        }
+
+        return isAgreed;
     }
 
     /// <summary>The state stays as it is while the command may still write a seal for it.</summary>
@@ -250,7 +336,10 @@ public sealed class StandbyNode : IAsyncDisposable
         }
 
         TimelineHeader? header = survey.Timelines.FirstOrDefault(timeline => timeline.Number == cut.Seal)?.Header;
-        if (header is { Promotion: not null, History.Branches: [.., var branch] } && branch.Participants.Contains(_directory.File.Self))
+        if (
+            header is { Promotion.IsRenewed: false, History.Branches: [.., var branch] }
+            && branch.Participants.Contains(_directory.File.Self)
+        )
         {
             if ((await source.ReadWithdrawalsAsync(header.ClusterId)).List is { } withdrawals)
             {
@@ -261,29 +350,23 @@ public sealed class StandbyNode : IAsyncDisposable
             return Next.TakeOver;
         }
 
-        _replica.Close();
+        await _replica.CloseAsync();
         _directory.Save(_directory.File with { Cut = null });
-        _peersAskedAt = null;
+        _readiness.Peers.Forget();
         return Next.Continue;
     }
 
     /// <summary>The node has missed the promotion of its site, or replaces a node of the primary.</summary>
     private async Task<bool> ArePeersRunningAsync(SourceSurvey? survey)
     {
-        if (_peersAskedAt is { } last && _devices.Time.GetElapsedTime(last) < Policy.Source.Interval)
-        {
-            return false;
-        }
-
-        _peersAskedAt = _devices.Time.GetTimestamp();
-        Outcome[] answers = await PeerGreeting.AskAllAsync(_node.Settings, _devices.Peers, PeerRequest.History, default, _devices.Time);
-        return answers
-            .Where(answer => answer is { Kind: OutcomeKind.Done, Result.Length: sizeof(ulong) })
-            .Select(answer => BitConverter.ToUInt64(answer.Result.Span))
-            .Any(history => !_directory.File.Ended.Contains(history) && survey?.Ends(history) != true);
+        // A promotion waits for a participant that does not answer.
+        StandbyPeers peers = _readiness.Peers;
+        bool isAwaited = _order?.Participants.Any(member => peers.Unreachable.Contains(member.Node)) == true;
+        return await peers.AskIfDueAsync(isAwaited ? TimeSpan.Zero : Policy.Source.Interval)
+            && Array.Exists(peers.Histories, history => !_directory.File.Ended.Contains(history) && survey?.Ends(history) != true);
     }
 
-    private void Halt(string cause)
+    private async Task HaltAsync(string cause)
     {
         _haltCause = cause;
         Follower? follower = _replica.Follower;
@@ -295,37 +378,15 @@ public sealed class StandbyNode : IAsyncDisposable
             Moment.ToTime(follower?.MatchedMs ?? 0),
             cause
         );
-        _replica.Close();
+        await _replica.CloseAsync();
         _log.Halts(DescribeHalt());
         report.Save(_devices.Disk, _node.DataDirectory);
     }
 
     private string DescribeHalt() =>
-        $"Node {_node.Node} has halted, because its replay differs from the primary. {_haltCause} The report is "
+        $"Node {_node.Node} has halted. {_haltCause} The report is "
         + $"{HaltReport.PathIn(_node.DataDirectory)}. If 'lattice archive verify' fails too, run 'lattice archive snapshot' on the "
         + $"primary. Otherwise check this machine. Then stop the node, move {_node.DataDirectory} aside, and start it.";
-
-    private string? FindObstacle(PromotionRequest? request)
-    {
-        if (_replica.Follower is not { } follower)
-        {
-            return null;
-        }
-
-        SecuritySettings security = _node.Settings.Security;
-        string[] missing = security.AllowsDowngrade ? [] : [.. Protection.Decode(follower.State.Protections).Except(_node.Protections)];
-        ulong reachedMs = _directory.File.State!.ReachedMs;
-        return follower switch
-        {
-            { History: null } =>
-                "The primary runs a version before 0.6.0, or has not finalized that upgrade, so it would not notice a promotion. "
-                    + "Upgrade it first.",
-            _ when missing.Length > 0 => $"The primary requires {string.Join(" and ", missing)} in [security], so node {_node.Node} would "
-                + "not start after a promotion. Add that to its configuration, and restart it.",
-            _ when request?.AtMs < reachedMs => $"Node {_node.Node} has replayed the writes until {Moment.Text(reachedMs)} already.",
-            _ => null,
-        };
-    }
 
     private string? DescribeFormerData() =>
         _directory.File.Former is null && ListFormerData(_devices.Disk, _node.DataDirectory) is [_, ..] kept
@@ -333,7 +394,7 @@ public sealed class StandbyNode : IAsyncDisposable
                 + $"'lattice admin export-abandoned {_node.Node} --data-dir FOLDER', and then delete the folder."
             : null;
 
-    private void Publish(SourceWatch? source, string? failure)
+    private void Publish(SourceWatch? source, string? failure, bool lacksSource)
     {
         StandbyFile file = _directory.File;
         Follower? follower = _replica.Follower;
@@ -365,13 +426,24 @@ public sealed class StandbyNode : IAsyncDisposable
             Timeline = _replica.IsCurrent ? file.State!.Timeline.Id : 0,
             NextSegment = follower?.NextSegment ?? file.Checkpoint.NextSegment,
             LoadedBytes = _replica.LoadedBytes,
-            Request = source?.Request,
+            Request = _order,
+            TakesOrders = true,
+            IsChecking = _order is not null && _readiness.IsChecking,
+            Followed = file.Cut is null ? null : file.State!.Timeline,
+            Accepted = file.Accepted,
             Cut = file.Cut,
             ValidTokens = _tokenNames,
             Level = follower?.State.Level ?? 0,
             Problem = problem ?? DescribeFormerData(),
-            Obstacle = phase == StandbyPhase.Following ? FindObstacle(source?.Request) : null,
+            Obstacle = phase is StandbyPhase.Following or StandbyPhase.Ready ? _readiness.FindObstacle(_order) : null,
+            Doubts = phase is StandbyPhase.Following or StandbyPhase.Ready ? _readiness.FindDoubts() : [],
+            UnreachablePeers = _readiness.Peers.Unreachable,
+            LacksSource = lacksSource,
+            IsUnheard = _readiness.Primary.IsUnheard,
+            PrimaryLeadMs = _readiness.Primary.PrimaryLeadMs,
         };
-        _log.Report(problem ?? _status.Obstacle, _devices.Time);
+
+        // The other doubts are usual for some seconds after a start.
+        _log.Report(problem ?? _status.Obstacle ?? _status.Describe(Concern.Clock) ?? _readiness.FindFailedTarget(), _devices.Time);
     }
 }

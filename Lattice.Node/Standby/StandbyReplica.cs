@@ -9,6 +9,7 @@ namespace Lattice.Node.Standby;
 /// <summary>Keeps the state of a standby's node as close to the source as its delay allows, with segments or a snapshot.</summary>
 internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, StandbyDevices devices, StandbyLog log) : IAsyncDisposable
 {
+    private readonly StandbyScrub _scrub = new(devices, node.Standby!.Source);
     private readonly SnapshotLoader _loader = new(directory, devices);
     private long _checkpointedAt = devices.Time.GetTimestamp();
     private long _advancedAt = devices.Time.GetTimestamp();
@@ -30,6 +31,14 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     /// <summary>Whether it needs a snapshot, or has had no segment for too long.</summary>
     public bool IsUnsettled => !IsCurrent || IsSilent;
 
+    /// <inheritdoc cref="StandbyScrub.HasPassed"/>
+    public bool AreRowsChecked => _scrub.HasPassed;
+
+    public bool IsCheckingRows => _scrub.IsRunning;
+
+    /// <summary>The cluster of its state; null if it has none. Any thread.</summary>
+    public ulong? ClusterId => directory.File.State?.Timeline.ClusterId;
+
     private StandbyPolicy Policy => node.Standby!;
 
     private bool IsSilent => devices.Time.GetElapsedTime(_advancedAt) > Policy.LongestSilence;
@@ -46,18 +55,24 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     }
 
     /// <summary>Forgets what is not durable. <see cref="Open"/> continues from the last checkpoint.</summary>
-    public void Close()
+    public async Task CloseAsync()
     {
+        await _scrub.StopAsync();
         Follower?.Dispose();
         Follower = null;
     }
 
+    /// <exception cref="DamagedRowsException">The rows are damaged.</exception>
+    public Task ScrubAsync() => Follower is null ? Task.CompletedTask : _scrub.ContinueAsync(Follower.State);
+
+    public Task HurryRowCheckAsync() => _scrub.HurryAsync();
+
     /// <summary>Replays segments for a moment. Returns whether there are more.</summary>
-    public async Task<bool> ReplayAsync(SourceWatch source)
+    public async Task<bool> ReplayAsync(SourceWatch source, PromotionOrder? order)
     {
         ulong? followed = directory.File.State?.Timeline.Id;
         Timeline? timeline = source.Survey.Timelines.FirstOrDefault(each => each.Header.Id == followed);
-        bool hasMore = timeline is not null && !_isOutdated && await TryReplayAsync(timeline, source);
+        bool hasMore = timeline is not null && !_isOutdated && await TryReplayAsync(timeline, source, order);
         IsCurrent = timeline is not null && timeline == source.Survey.Current && _break is null;
         if (Follower is not null && devices.Time.GetElapsedTime(_checkpointedAt) >= Policy.CheckpointInterval)
         {
@@ -71,15 +86,9 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     /// <summary>Loads a snapshot if the segments do not lead on, and changes to it when it is loaded.</summary>
     public async Task RenewAsync(SourceWatch source)
     {
-        // A promotion counts on the state that the node has reported.
-        if (source.Request is not null)
-        {
-            return;
-        }
-
         if (await _loader.TakeAsync() is { } loaded)
         {
-            ChangeTo(loaded);
+            await ChangeToAsync(loaded);
         }
         else if (!IsCurrent && source.IsFresh && _loader.Bytes is null && FindRefusal(source.Survey) is null)
         {
@@ -101,11 +110,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
 
         if (IsCurrent)
         {
-            TimeSpan silence = devices.Time.GetElapsedTime(_advancedAt);
-            return IsSilent
-                ? $"The primary has added nothing to {Policy.Source.Address} for {silence.TotalSeconds:0} s. "
-                    + "Check 'lattice status' there. If it is lost, run 'lattice admin promote' here."
-                : null;
+            return DescribeLag();
         }
 
         string cause = _break ?? $"The primary writes timeline {survey.Current!.Number}.";
@@ -124,15 +129,31 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     public async ValueTask DisposeAsync()
     {
         await _loader.DisposeAsync();
-        Close();
+        await CloseAsync();
     }
 
-    private async Task<bool> TryReplayAsync(Timeline timeline, SourceWatch source)
+    private string? DescribeLag()
+    {
+        const string Remedy = "Check 'lattice status' there. If it is lost, run 'lattice admin promote' here.";
+        if (IsSilent)
+        {
+            TimeSpan silence = devices.Time.GetElapsedTime(_advancedAt);
+            return $"The primary has added nothing to {Policy.Source.Address} for {silence.TotalSeconds:0} s. {Remedy}";
+        }
+
+        // After a restart, or while it catches up, the node has heard no silence.
+        TimeSpan lag = devices.Time.GetUtcNow() - Moment.ToTime(Follower?.UntilMs ?? 0) - Policy.Delay;
+        return Follower is not null && lag > Policy.LongestSilence + TimeMargin.LargestError
+            ? $"Node {node.Node} is more than {Policy.LongestSilence.TotalSeconds:0} s behind the primary, by its own clock. {Remedy}"
+            : null;
+    }
+
+    private async Task<bool> TryReplayAsync(Timeline timeline, SourceWatch source, PromotionOrder? order)
     {
         try
         {
             long began = devices.Time.GetTimestamp();
-            while (await Follower!.TryReplayNextAsync(timeline, FindBound(source), source.IsClosed))
+            while (await Follower!.TryReplayNextAsync(timeline, FindBound(order), isFinal: order?.Kind >= OrderKind.Cut))
             {
                 (_break, _lacksKey, _advancedAt) = (null, false, devices.Time.GetTimestamp());
                 if (devices.Time.GetElapsedTime(began) >= Policy.Source.Pause)
@@ -155,7 +176,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         {
             (_isOutdated, _break) = (true, "The primary runs a later version of Lattice, and uses its features. Update this node.");
             Follower!.SaveCheckpoint();
-            Close();
+            await CloseAsync();
             Open();
         }
 
@@ -163,10 +184,10 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     }
 
     /// <summary>Returns the latest time to replay. A moment before the first history cannot be promoted, so the delay keeps none.</summary>
-    private ulong FindBound(SourceWatch source)
+    private ulong FindBound(PromotionOrder? order)
     {
-        ulong requestedMs = source.Request?.AtMs ?? ulong.MaxValue;
-        return source.IsClosed || Follower!.History is null ? requestedMs : Math.Min(requestedMs, DelayedMs);
+        ulong requestedMs = order?.AtMs ?? ulong.MaxValue;
+        return order?.Kind >= OrderKind.Cut || Follower!.History is null ? requestedMs : Math.Min(requestedMs, DelayedMs);
     }
 
     /// <summary>Returns why the node must not load a snapshot of the source; null if it may.</summary>
@@ -209,9 +230,9 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         return directory.File.State is null ? [.. due.Union(later)] : due;
     }
 
-    private void ChangeTo(LoadedSnapshot loaded)
+    private async Task ChangeToAsync(LoadedSnapshot loaded)
     {
-        Close();
+        await CloseAsync();
         try
         {
             directory.Save(directory.File with { State = loaded.Description, Checkpoint = loaded.Start });
@@ -223,6 +244,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         }
 
         (Follower, IsCurrent, _break, _advancedAt) = (new Follower(directory, loaded.State), true, null, devices.Time.GetTimestamp());
+        _scrub.NoteLoaded();
         log.HasLoaded(Moment.Text(loaded.Description.ReachedMs));
         devices.Disk.Directories.Delete(directory.Download);
         directory.DeleteLeftovers();

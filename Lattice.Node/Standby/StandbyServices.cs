@@ -1,25 +1,35 @@
 using Lattice.Archive.Format;
+using Lattice.Core.Monitoring;
 using Lattice.Core.Telemetry;
 using Lattice.Node.Admission;
+using Lattice.Node.Calls;
 using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Standby;
 
-/// <summary>What a standby's node offers its host, beside the <see cref="StandbyNode"/> that the host registers.</summary>
+/// <summary>What a node offers at its ports while it follows. The services of a node that serves need its replicas.</summary>
 public static class StandbyServices
 {
-    /// <param name="checksTokens">Whether the status needs a token. Then the host adds the <see cref="ITokenFile"/>.</param>
-    public static IServiceCollection AddStandby(this IServiceCollection services, bool checksTokens)
-    {
-        services.AddSingleton<IClientListener, StandbyListener>();
-        return checksTokens ? services.AddSingleton(CreateTokenStore).AddWithEntry<TokenAuthorizer, ITokenAuthorizer>() : services;
-    }
+    /// <summary>Returns the check of the node's tokens, without the audit of refusals; null if it has no tokens.</summary>
+    public static ITokenAuthorizer? CreateAuthorizer(IServiceProvider node) =>
+        node.GetService<TokenStore>() is { } tokens
+            ? new TokenAuthorizer(
+                tokens,
+                node.GetRequiredService<AccessLog>(),
+                node.GetRequiredService<NodeInfo>(),
+                node.GetRequiredService<TimeProvider>()
+            )
+            : null;
 
-    /// <summary>Call it when the node is open.</summary>
+    public static IClientListener CreateClientListener(StandbyNode standby, IServiceProvider node) =>
+        new StandbyListener(standby, node.GetRequiredService<TimeProvider>(), CreateAuthorizer(node));
+
+    public static IPeerListener CreatePeerListener(NodeInfo node) => new StandbyPeerListener(node);
+
     public static void AddMetrics(LatticeMeter meter, StandbyNode standby, NodeInfo node, TimeProvider time)
     {
+        DiskMetrics.AddTo(meter, () => standby.Space, () => standby.Space.IsShort);
         meter.CreateObservableGauge(
             "lattice_standby_lag_seconds",
             () => AgeOf(standby.Status.UntilMs),
@@ -37,16 +47,11 @@ public static class StandbyServices
         );
         meter.CreateObservableGauge(
             "lattice_standby_failing",
-            () => standby.Status is { Problem: null, Obstacle: null } ? 0 : 1,
+            () => standby.Status.DescribeProblems().Any() ? 1 : 0,
             description: "1 while it reports a problem in 'lattice status'."
         );
 
         // What has never happened is as old as the process, so that an alert fires for it too.
         double AgeOf(ulong ms) => Math.Max(0, (time.GetUtcNow() - (ms > 0 ? Moment.ToTime(ms) : node.StartedAt)).TotalSeconds);
     }
-
-    private static TokenStore CreateTokenStore(IServiceProvider services) =>
-        new(services.GetRequiredService<ITokenFile>(), services.GetRequiredService<ILogger<TokenStore>>(), () =>
-            services.GetRequiredService<StandbyNode>().Tokens
-        );
 }

@@ -20,8 +20,28 @@ public enum StandbyPhase
     Halted,
 }
 
+/// <summary>The subject of a <see cref="StandbyDoubt"/>.</summary>
+public enum Concern
+{
+    /// <summary>The node has not read all its rows since its start.</summary>
+    Rows,
+    Clock,
+    Peers,
+    OwnTarget,
+
+    /// <summary>The node cannot write to its source.</summary>
+    Source,
+
+    /// <summary>The primary does not answer.</summary>
+    Primary,
+}
+
+/// <summary>A check that has not passed. A promotion may fail for it, or ask the operator.</summary>
+/// <param name="Text">The finding, with the remedy.</param>
+public sealed record StandbyDoubt(Concern Concern, string Text);
+
 /// <summary>The state with which a node is ready for its promotion.</summary>
-/// <param name="Seal">The number of the header that it waits for.</param>
+/// <param name="Seal">As in the <see cref="PromotionOrder"/>.</param>
 /// <param name="AtMs">The moment that the request has named; null: the end of the timeline.</param>
 /// <param name="UntilMs">It has every write that was acknowledged before this time.</param>
 /// <param name="IsComplete">Whether it has all writes of a primary that has paused.</param>
@@ -49,8 +69,20 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
     /// <summary>Bytes that it has read of the snapshot which it loads; null if it loads none.</summary>
     public long? LoadedBytes { get; init; }
 
-    /// <summary>The request for a promotion that it obeys.</summary>
-    public PromotionRequest? Request { get; init; }
+    /// <summary>The order of a promotion that it obeys.</summary>
+    public PromotionOrder? Request { get; init; }
+
+    /// <summary>False for versions up to 0.6.0.</summary>
+    public bool TakesOrders { get; init; }
+
+    /// <summary>Whether it is still repeating its checks for that order.</summary>
+    public bool IsChecking { get; init; }
+
+    /// <summary>The header of the timeline of its state, once it has a <see cref="Cut"/>.</summary>
+    public TimelineHeader? Followed { get; init; }
+
+    /// <inheritdoc cref="StandbyFile.Accepted"/>
+    public TimelineHeader? Accepted { get; init; }
 
     public StandbyCut? Cut { get; init; }
 
@@ -59,6 +91,27 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
 
     /// <summary>Why its state cannot be promoted, with the remedy.</summary>
     public string? Obstacle { get; init; }
+
+    public IReadOnlyList<StandbyDoubt> Doubts
+    {
+        get => field ?? [];
+        init;
+    }
+
+    public IReadOnlyList<int> UnreachablePeers
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>Whether it cannot read its source, or finds no archive there.</summary>
+    public bool LacksSource { get; init; }
+
+    /// <inheritdoc cref="PrimaryContact.IsUnheard"/>
+    public bool IsUnheard { get; init; }
+
+    /// <inheritdoc cref="PrimaryContact.PrimaryLeadMs"/>
+    public ulong PrimaryLeadMs { get; init; }
 
     /// <summary>The names of the primary's tokens that are valid in its state; null from versions up to 0.6.0.</summary>
     public string? ValidTokens { get; init; }
@@ -71,6 +124,16 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
 
     [JsonIgnore]
     public bool IsPromotable => Phase is StandbyPhase.Following or StandbyPhase.Ready && Obstacle is null;
+
+    /// <summary>Returns all that keeps a promotion from succeeding now, without a question. A healthy node has nothing.</summary>
+    public IEnumerable<string> DescribeProblems() =>
+        new[] { Problem, Obstacle }.Concat(Doubts.Select(doubt => doubt.Text)).OfType<string>();
+
+    /// <summary>Returns a time that is no later than one of the archive, by the clocks of both sites.</summary>
+    public ulong ByBothClocks(ulong archivedMs) => archivedMs - Math.Min(archivedMs, PrimaryLeadMs);
+
+    /// <summary>Returns null if the node has no such doubt.</summary>
+    internal string? Describe(Concern concern) => Doubts.FirstOrDefault(doubt => doubt.Concern == concern)?.Text;
 
     /// <summary>Returns null for other bytes.</summary>
     public static StandbyStatus? TryDecode(ReadOnlySpan<byte> bytes)
@@ -92,4 +155,5 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
 [JsonSerializable(typeof(StandbyStatus))]
 [JsonSerializable(typeof(StandbyFile))]
 [JsonSerializable(typeof(HaltReport))]
+[JsonSerializable(typeof(PromotionOrder))]
 internal sealed partial class StandbyJson : JsonSerializerContext;

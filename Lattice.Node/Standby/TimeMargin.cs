@@ -14,8 +14,8 @@ internal sealed class TimeMargin
     // A group's clock catches up by this part of the time.
     private const int CatchingUp = 16;
 
-    // The archiver ends a timeline whose times would be more inexact than this.
-    private static readonly TimeSpan LargestError = TimeSpan.FromSeconds(8);
+    /// <summary>The archiver ends a timeline whose times would be more inexact than this.</summary>
+    public static readonly TimeSpan LargestError = TimeSpan.FromSeconds(8);
 
     // A smaller lead may not show in the segments, because it has passed when the entries are collected.
     private static readonly TimeSpan HiddenLead = TimeSpan.FromSeconds(2);

@@ -12,16 +12,6 @@ internal sealed class TimelineTail(Timeline timeline, long replayed, bool mayLac
 
     private Segment? _last;
 
-    /// <summary>
-    /// Drops the mark of a pause that has begun before this promotion. Since then, the primary may have died, or have gone on with another
-    /// target.
-    /// </summary>
-    public async Task ForgetPauseAsync()
-    {
-        Segment last = await ReadAsync();
-        _last = last.Marks == SegmentMarks.Paused ? last with { Marks = SegmentMarks.None } : last;
-    }
-
     /// <summary>Returns the last segment, without its entries. One that is damaged has the times of an earlier one, and no marks.</summary>
     /// <exception cref="ArchiveException">None of the last segments opens, as with a wrong key.</exception>
     /// <exception cref="PromotionException">The last segment has an unknown key.</exception>
@@ -37,7 +27,7 @@ internal sealed class TimelineTail(Timeline timeline, long replayed, bool mayLac
             }
             catch (ArchiveException e) when (e.LacksKey && !mayLackKey)
             {
-                throw PromotionChecks.Refused(
+                throw PromotionStart.Refused(
                     $"{e.Message} Add the primary's key to [standby] key_file on all nodes, and repeat the command. If that key is lost, "
                         + "give --at with the time up to which 'lattice status' says that the standby has every write."
                 );

@@ -90,6 +90,15 @@ internal sealed class ArchiveState
         set => _probeFailure = value;
     }
 
+    /// <summary>Why this node cannot read the cluster's archive; null if it can.</summary>
+    public string? OwnWatchFailure { get; set; }
+
+    /// <summary>Why it cannot read that of the other site; null if it can.</summary>
+    public string? SourceWatchFailure { get; set; }
+
+    /// <summary>Why its archiver would not notice the request of a standby; null if it would.</summary>
+    public string? RequestFailure { get; set; }
+
     /// <summary>Whether <c>[standby] source</c> has the archive of another cluster than the one that this node serves.</summary>
     public bool HasForeignSource { get; set; }
 
@@ -102,7 +111,10 @@ internal sealed class ArchiveState
         get
         {
             string? loss = _loss is { } last && _time.GetElapsedTime(last.NoticedAt) < LossIsShownFor ? last.Text : null;
-            string[] all = [.. ((string?[])[Failure, ProbeFailure, loss]).OfType<string>()];
+            string[] all =
+            [
+                .. ((string?[])[Failure ?? RequestFailure, OwnWatchFailure ?? ProbeFailure, SourceWatchFailure, loss]).OfType<string>(),
+            ];
             return all.Length == 0 ? null : string.Join(' ', all);
         }
     }

@@ -35,8 +35,8 @@ internal sealed class NodeProblems(
         if (host.IsPaused)
         {
             yield return "The cluster answers no client, because 'lattice admin promote' on a standby has asked it to pause. "
-                + "If that command was interrupted, repeat it. Otherwise the cluster serves again after about ten minutes, "
-                + "if it reaches its archive.";
+                + "If that command ends without success, the cluster serves again within a minute, provided that it reaches its archive. "
+                + "Otherwise make sure that the standby does not serve, and run 'lattice admin resume'.";
         }
 
         if (archive.SecondPrimary is { } secondPrimary)

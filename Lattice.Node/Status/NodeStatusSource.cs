@@ -55,6 +55,7 @@ internal sealed class NodeStatusSource(
             Protections = node.Protections.ToArray(),
             SecurityWarnings = credentials.Warnings.ToArray(),
             MembershipFailure = peers.Database?.Failure ?? "",
+            IsPaused = host.IsPaused,
             Problems = problems.Find(status).ToArray(),
             UncheckedGroups = scrub.UncheckedGroups.ToArray(),
             ScrubbedBytes = scrub.Bytes,

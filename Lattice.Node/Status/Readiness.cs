@@ -27,6 +27,11 @@ public sealed class Readiness(ReplicaHost host, TimeProvider time)
             return "This node knows no leader of the system group.";
         }
 
+        if (host.IsPaused)
+        {
+            return "The cluster has paused for the promotion of its standby.";
+        }
+
         if (status.LogStall > TimeSpan.Zero)
         {
             return "The disk of this node completes no writes.";

@@ -18,6 +18,7 @@ internal static class AdminCalls
     public static readonly AdminCall<DrillArguments, DrillReply> Drill = new("INodeGrain.Drill");
     public static readonly AdminCall<NoArguments, IncidentHistory> Incidents = new("INodeGrain.Incidents", LatticeRole.Read);
     public static readonly AdminCall<AcknowledgeArguments, string?> AcknowledgeRebuild = new("INodeGrain.AcknowledgeRebuild");
+    public static readonly AdminCall<ResumeArguments, bool> Resume = new("INodeGrain.Resume");
     public static readonly AdminCall<VerifyArguments, VerifyProgress> Verify = new("INodeGrain.Verify");
     public static readonly AdminCall<BackupOpenArguments, BackupTicket> BackupOpen = new("INodeGrain.BackupOpen");
     public static readonly AdminCall<BackupReadArguments, BackupPart> BackupRead = new("INodeGrain.BackupRead");
@@ -54,6 +55,8 @@ internal sealed record TraceArguments(int Node, uint? Group, int Last, int Timeo
 internal sealed record NodeArguments(int Node);
 
 internal sealed record DrillArguments(int Node, string Kind, uint Group, string Who);
+
+internal sealed record ResumeArguments(string Who);
 
 internal sealed record AcknowledgeArguments(int Node, string Who);
 
@@ -93,6 +96,7 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(TraceArguments))]
 [JsonSerializable(typeof(NodeArguments))]
 [JsonSerializable(typeof(DrillArguments))]
+[JsonSerializable(typeof(ResumeArguments))]
 [JsonSerializable(typeof(AcknowledgeArguments))]
 [JsonSerializable(typeof(VerifyArguments))]
 [JsonSerializable(typeof(BackupOpenArguments))]

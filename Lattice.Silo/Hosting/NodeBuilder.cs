@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace Lattice.Silo.Hosting;
 
-/// <summary>Builds the host of a node or a standby, with its log, its telemetry and the endpoint for page and metrics.</summary>
+/// <summary>Builds the host of a node, with its log, its telemetry and the endpoint for page and metrics.</summary>
 internal static class NodeBuilder
 {
     public static WebApplicationBuilder Create(NodeSettings settings)

@@ -33,7 +33,10 @@ internal static class HttpEndpoint
             : settings.MetricsAddress;
     }
 
-    public static void Configure(WebApplicationBuilder builder, NodeSettings settings)
+    /// <param name="builder">The web host.</param>
+    /// <param name="settings">Settings of the node.</param>
+    /// <param name="node">Services of the node; null: those of the web host.</param>
+    public static void Configure(WebApplicationBuilder builder, NodeSettings settings, IServiceProvider? node = null)
     {
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
@@ -41,8 +44,8 @@ internal static class HttpEndpoint
             kestrel.AddServerHeader = false;
             kestrel.ConfigureEndpointDefaults(listen =>
             {
-                PortGuards.Use(listen, NodePort.Http);
-                OwnUserGuard.Mark(listen, listen.ApplicationServices);
+                PortGuards.Use(listen, NodePort.Http, node);
+                OwnUserGuard.Mark(listen, node ?? listen.ApplicationServices);
             });
         });
 
@@ -55,7 +58,7 @@ internal static class HttpEndpoint
 
         (string host, int port) = HostPort.Parse(settings.MetricsAddress);
         var address = new IPEndPoint(HostAddress.Resolve(host), port);
-        builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, address, settings.Security));
+        builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, address, settings.Security, node));
         if (settings.HealthAddress.Length > 0)
         {
             builder.WebHost.ConfigureKestrel(kestrel => HealthListener.Configure(kestrel, settings));
@@ -66,17 +69,17 @@ internal static class HttpEndpoint
         if (settings.Security.Tls is not null && !address.Equals(local) && !SettingsRules.IsUnspecified(address.Address))
         {
             builder.Services.AddSingleton(new OptionalAddress(local));
-            builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, local, settings.Security));
+            builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, local, settings.Security, node));
         }
     }
 
-    private static void Listen(KestrelServerOptions kestrel, IPEndPoint address, SecuritySettings security) =>
+    private static void Listen(KestrelServerOptions kestrel, IPEndPoint address, SecuritySettings security, IServiceProvider? node) =>
         kestrel.Listen(address, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
             TlsPeer peer = security.Http == HttpSecurity.MutualTls ? TlsPeer.Client : TlsPeer.Any;
-            listen
-                .ApplicationServices.GetService<TlsEndpoints>()
+            (node ?? listen.ApplicationServices)
+                .GetService<TlsEndpoints>()
                 ?.GuardUnlessPlain(listen, peer, "a connection to the HTTP endpoint", connection => MayBePlain(connection, security));
         });
 

@@ -6,7 +6,6 @@ using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 
 namespace Lattice.Silo.Security;
@@ -29,13 +28,8 @@ internal sealed class HttpGuard(NodeSettings settings, ITokenAuthorizer? authori
     private readonly HostNames _hosts = new(settings);
 
     /// <summary>Adds the checks before all endpoints.</summary>
-    public static void Use(WebApplication app)
-    {
-        ITokenAuthorizer? authorizer = app.Services.GetService<TokenStore>() is null
-            ? null
-            : app.Services.GetRequiredService<ITokenAuthorizer>();
-        app.Use(new HttpGuard(app.Services.GetRequiredService<NodeSettings>(), authorizer).AdmitAsync);
-    }
+    public static void Use(WebApplication app, NodeSettings settings, ITokenAuthorizer? authorizer) =>
+        app.Use(new HttpGuard(settings, authorizer).AdmitAsync);
 
     private Task AdmitAsync(HttpContext context, RequestDelegate next)
     {

@@ -6,8 +6,10 @@ using Lattice.Core.Startup;
 using Lattice.Embedded.Configuration;
 using Lattice.Embedded.Hosting;
 using Lattice.Embedded.Security;
+using Lattice.Node.Admission;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Status;
 using Lattice.Silo.Analysis;
 using Lattice.Silo.Configuration;
@@ -128,7 +130,7 @@ public static class LatticeServer
             }
 
             PortCheck.Run(settings, errors, cancellation);
-            WebApplication app = await PrepareAfterStandbyAsync(settings, process, cancellation).ConfigureAwait(false);
+            WebApplication app = await PrepareAsync(settings, process, cancellation).ConfigureAwait(false);
             int exitCode = await RunAsync(settings, app, process, errors, cancellation).ConfigureAwait(false);
             if (exitCode == Diverged)
             {
@@ -317,35 +319,17 @@ public static class LatticeServer
         await Task.Delay(ShutdownTimeout + ShutdownGrace, process.Deadlines, CancellationToken.None).ConfigureAwait(false);
     }
 
-    /// <summary>A node with <c>[standby]</c> first follows its source, unless it has the data of a cluster that goes on.</summary>
-    private static async Task<WebApplication> PrepareAfterStandbyAsync(
-        NodeSettings settings,
-        NodeProcess process,
-        CancellationToken cancellation
-    )
-    {
-        var standby = new StandbyHost(settings, process.Watchdog, process.MapMetrics);
-        for (AbandonedHistoryException? abandoned = null; ; )
-        {
-            await standby.RunIfDueAsync(abandoned, cancellation).ConfigureAwait(false);
-            try
-            {
-                return await PrepareAsync(settings, process, cancellation).ConfigureAwait(false);
-            }
-            catch (AbandonedHistoryException e) when (e.Promoted is not null && settings.Standby.IsOn)
-            {
-                abandoned = e;
-            }
-        }
-    }
-
     /// <summary>
     /// Opens the node's data and prepares the membership database in parallel. Both are slow because their code runs for the
     /// first time, and the cluster may lack a majority until this node is up.
     /// </summary>
     private static async Task<WebApplication> PrepareAsync(NodeSettings settings, NodeProcess process, CancellationToken cancellation)
     {
-        Task database = Task.Run(() => MembershipDatabase.PrepareAsync(settings, cancellation), CancellationToken.None);
+        // A standby needs the database only after its promotion.
+        var database = new Lazy<Task>(() =>
+            Task.Run(() => MembershipDatabase.PrepareAsync(settings, cancellation), CancellationToken.None)
+        );
+        Task begun = settings.Standby.IsOn ? Task.CompletedTask : database.Value;
         WebApplication app;
         try
         {
@@ -353,13 +337,13 @@ public static class LatticeServer
         }
         catch
         {
-            await database.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
 
         try
         {
-            await database.ConfigureAwait(false);
+            await database.Value.ConfigureAwait(false);
             return app;
         }
         catch
@@ -377,6 +361,7 @@ public static class LatticeServer
         builder.Services.AddSingleton(process.Watchdog);
         builder.Services.AddSingleton(process.Restarts).AddSingleton<IRestartPolicy>(process.Restarts);
         builder.Services.AddSingleton<IRebuildParticipant>(process.Analysis);
+        builder.Services.AddSingleton<IStandbyEquipment>(node => new StandbyEquipment(node, process.MapMetrics, cancellation));
         OperatorPage.AddTo(builder.Services);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = ShutdownTimeout);
         builder.Host.UseOrleans(silo =>
@@ -399,11 +384,11 @@ public static class LatticeServer
             SecurityWiring.Check(app.Services);
             app.Services.GetRequiredService<StartReporter>().Stop = cancellation;
 
-            // Opened before any port, so that errors in the data are reported first.
+            // Opened before any port, so that errors in the data are reported first. A node of a standby follows meanwhile.
             await app.Services.GetRequiredService<NodeOpening>().OpenAsync().ConfigureAwait(false);
             SecurityWiring.CheckAgainstCluster(app.Services);
             HealthListener.Restrict(app);
-            HttpGuard.Use(app);
+            HttpGuard.Use(app, settings, app.Services.GetService<ITokenAuthorizer>());
             HealthListener.Map(app, app.Services.GetRequiredService<Readiness>());
             process.MapMetrics(app);
             OperatorPage.Map(app, settings);

@@ -1,18 +1,38 @@
 using System.Net;
 using Lattice.Node.Hosting;
 using Lattice.Node.Standby;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Hosting;
 using Lattice.Silo.Monitoring;
 using Lattice.Silo.Page;
+using Lattice.Silo.Security;
 using Lattice.Silo.Status;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Standby;
 
 /// <summary>The status page and the health checks of a standby's node.</summary>
 internal static class StandbyPage
 {
-    public static void Map(WebApplication app, StandbyNode standby, NodeInfo node)
+    /// <param name="standby">The following node.</param>
+    /// <param name="node">Its services.</param>
+    public static WebApplication Build(StandbyNode standby, IServiceProvider node)
+    {
+        NodeSettings settings = node.GetRequiredService<NodeSettings>();
+        WebApplicationBuilder builder = StandbyPorts.CreateBuilder();
+        builder.Services.AddRoutingCore().AddSingleton(node.GetRequiredService<ILoggerFactory>());
+        HttpEndpoint.Configure(builder, settings, node);
+        WebApplication app = NodeBuilder.Build(builder);
+        HealthListener.Restrict(app);
+        HttpGuard.Use(app, settings, StandbyServices.CreateAuthorizer(node));
+        Map(app, standby, node.GetRequiredService<NodeInfo>());
+        return app;
+    }
+
+    private static void Map(WebApplication app, StandbyNode standby, NodeInfo node)
     {
         app.MapGet("/", context => SendAsync(context, standby, node));
         app.MapGet("/health/live", () => Results.Text("live"));

@@ -1,8 +1,11 @@
 using System.Net;
 using System.Net.Security;
+using Lattice.Core.Telemetry;
 using Lattice.Embedded.Connections;
+using Lattice.Embedded.Peers;
 using Lattice.Embedded.Requests;
 using Lattice.Embedded.Security;
+using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Node.Settings;
 using Lattice.Node.Standby;
@@ -20,16 +23,27 @@ using Microsoft.Extensions.Hosting;
 namespace Lattice.Silo.Standby;
 
 /// <summary>
-/// The gateway and the HTTP API of a standby's node, which only say why they serve nothing. The port of etcd's API stays closed, so that
-/// its clients choose another endpoint.
+/// The gateway and the HTTP API of a standby's node, which only say why they serve nothing, and the port at which its peers check it.
+/// The port of etcd's API stays closed, so that its clients choose another endpoint.
 /// </summary>
 internal static class StandbyPorts
 {
-    public static WebApplication Build(NodeSettings settings, StandbyNode standby, IServiceProvider node)
+    /// <summary>Returns a web host that only listens, and starts and stops with its caller.</summary>
+    public static WebApplicationBuilder CreateBuilder()
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Listen(kestrel, settings, node));
+        builder.WebHost.UseKestrelCore();
         builder.Services.AddSingleton(PacedSockets.Create).AddSingleton<IHostLifetime, DetachedLifetime>();
+        return builder;
+    }
+
+    public static WebApplication Build(StandbyNode standby, IServiceProvider node, LatticeMeter meter)
+    {
+        NodeSettings settings = node.GetRequiredService<NodeSettings>();
+        IClientListener clients = StandbyServices.CreateClientListener(standby, node);
+        RequestReceiver receiver = ActivatorUtilities.CreateInstance<RequestReceiver>(node, clients, meter);
+        WebApplicationBuilder builder = CreateBuilder();
+        builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, settings, node, receiver));
         WebApplication app = builder.Build();
         var hosts = new HostNames(settings);
         app.Run(context =>
@@ -42,7 +56,7 @@ internal static class StandbyPorts
         return app;
     }
 
-    private static void Listen(KestrelServerOptions kestrel, NodeSettings settings, IServiceProvider node)
+    private static void Listen(KestrelServerOptions kestrel, NodeSettings settings, IServiceProvider node, RequestReceiver receiver)
     {
         kestrel.AddServerHeader = false;
         IPEndPoint gateway = Resolve(settings.Self.Gateway);
@@ -55,6 +69,7 @@ internal static class StandbyPorts
             kestrel.Listen(gateway, AnswerGreetings);
         }
 
+        kestrel.Listen(Resolve(settings.Self.Address), AnswerPeers);
         if (settings.Http.Address.Length > 0)
         {
             kestrel.Listen(Resolve(settings.Http.Address), listen =>
@@ -64,9 +79,19 @@ internal static class StandbyPorts
             });
         }
 
+        void AnswerPeers(ListenOptions listen)
+        {
+            // The guards of a silo's port need the services of the node.
+            var connections = new ConnectionBuilder(node);
+            var peers = new FrameReceiver(StandbyServices.CreatePeerListener(node.GetRequiredService<NodeInfo>()));
+            PortGuards.Use(connections, NodePort.Nodes);
+            ConnectionGuards.ProtectIncoming(connections);
+            connections.Run(context => peers.OnConnectionAsync(context, static _ => Task.CompletedTask));
+            listen.Run(connections.Build().Invoke);
+        }
+
         void AnswerGreetings(ListenOptions listen)
         {
-            RequestReceiver receiver = node.GetRequiredService<RequestReceiver>();
             ClientPort.Guard(listen, node, NodePort.Clients, "a connection to the gateway", protocols: null);
             listen.Run(connection => receiver.OnConnectionAsync(connection, static _ => Task.CompletedTask));
         }

@@ -204,7 +204,7 @@ public sealed record ClusterView
             ClusterId = status.ClusterId,
             HistoryId = status.HistoryId,
             Health =
-                !serves ? ClusterHealth.Unavailable
+                !serves || informed.Any(n => n.IsPaused) ? ClusterHealth.Unavailable
                 : complete ? ClusterHealth.Healthy
                 : ClusterHealth.Degraded,
             HasMajority = serves,

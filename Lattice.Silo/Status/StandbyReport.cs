@@ -39,11 +39,11 @@ public sealed record StandbyNodeReport(int Node, string Phase)
             {
                 Source = status.Source,
                 Promotable = status.IsPromotable,
-                Until = TimeOf(status.UntilMs),
-                DigestsMatchedUntil = TimeOf(status.MatchedMs),
+                Until = TimeOf(status.UntilMs, status),
+                DigestsMatchedUntil = TimeOf(status.MatchedMs, status),
                 DelayMinutes = (int)status.Delay.TotalMinutes,
                 LoadedBytes = status.LoadedBytes,
-                Problems = [.. new[] { status.Problem, status.Obstacle, DescribeRequest(status) }.OfType<string>()],
+                Problems = [.. status.DescribeProblems().Append(DescribeRequest(status)).OfType<string>()],
                 SecurityWarnings = status.IsInsecure ? [Protection.InsecureNotice] : [],
             };
 
@@ -67,12 +67,22 @@ public sealed record StandbyNodeReport(int Node, string Phase)
         static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
     }
 
-    private static DateTimeOffset? TimeOf(ulong ms) => ms == 0 ? null : Moment.ToTime(ms);
+    /// <summary>The primary's clock may be ahead by more than the node could measure so far.</summary>
+    private static DateTimeOffset? TimeOf(ulong ms, StandbyStatus status) =>
+        ms == 0 ? null : Moment.ToTime(Math.Min(status.ByBothClocks(ms), Moment.Of(TimeProvider.System.GetUtcNow())));
 
     private static string? DescribeRequest(StandbyStatus status) =>
-        status.Request is not null || status.Phase == StandbyPhase.Ready
-            ? "A promotion is under way. If 'lattice admin promote' was interrupted, repeat it."
-            : null;
+        status switch
+        {
+            { Request: not null } => "A promotion is under way.",
+            { Cut.Seal: PromotionOrder.NoSource } or { Accepted: not null } =>
+                "A promotion without the source has fixed the state. Repeat 'lattice admin promote'. To follow a source again, stop the "
+                    + "nodes, move their data directories aside, and start them.",
+            { Phase: StandbyPhase.Ready } =>
+                "A promotion was interrupted. Repeat 'lattice admin promote'. If the primary runs, it goes on by itself, and so does the "
+                    + "standby.",
+            _ => null,
+        };
 }
 
 /// <summary>The nodes of a standby.</summary>
@@ -80,7 +90,7 @@ public sealed record StandbyNodeReport(int Node, string Phase)
 /// <param name="Standby">The nodes.</param>
 public sealed record StandbyReport(string Cluster, IReadOnlyList<StandbyNodeReport> Standby)
 {
-    /// <summary>It is unavailable if no node could be promoted.</summary>
+    /// <summary>It is healthy if a promotion would succeed now, and unavailable if no node could be promoted.</summary>
     [JsonConverter(typeof(JsonStringEnumConverter<ClusterHealth>))]
     public ClusterHealth Health =>
         Standby.All(node => node is { Promotable: true, Problems: [] }) ? ClusterHealth.Healthy

@@ -165,7 +165,7 @@ public sealed class HistoryTests
     {
         ClusterHistory first = Begin(seed: 1);
         GroupEnd[] ends = [.. _cluster.Groups.Select(group => new GroupEnd(group, default, 0, 0))];
-        ClusterHistory promoted = first.Promote([new Member(1, 1)], ends, [], isComplete: false, nowMs: 0, new Random(1));
+        ClusterHistory promoted = first.Promote([new Member(1, 1)], ends, [], isComplete: false, nowMs: 0, who: null, new Random(1));
         _cluster.HasOneHistory = false;
 
         _cluster[1].Process!.Enter(() => _cluster[1].Process!.Core.History.Meet(promoted));

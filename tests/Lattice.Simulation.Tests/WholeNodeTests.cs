@@ -144,9 +144,18 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public async Task A_standby_takes_over_with_the_writes_that_it_has_promised()
     {
-        string output = await PassAsync(SeedBatch.OfRange(Mode.Standby, first: 1, count: 20));
+        string output = await PassAsync(SeedBatch.OfRange(Mode.Standby, first: 1, count: 30));
 
-        string[] cases = ["Planned, complete", "Disaster, forced", "Partition, forced", "Mistake, forced", "promotions that lost"];
+        string[] cases =
+        [
+            "Planned, complete",
+            "Disaster, forced",
+            "Partition, forced",
+            "Mistake, forced",
+            "LostSource, forced",
+            "BadDay, complete",
+            "promotions that lost",
+        ];
         Assert.All(cases, name => Assert.Contains($"standby: {name}", output, StringComparison.Ordinal));
     }
 

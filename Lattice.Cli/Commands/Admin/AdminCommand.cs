@@ -15,6 +15,7 @@ internal static class AdminCommand
             ClearDivergenceCommand.Create(shell),
             AcknowledgeRebuildCommand.Create(shell),
             PromoteCommand.Create(shell),
+            ResumeCommand.Create(shell),
             ExportAbandonedCommand.Create(shell),
             SnapshotCommand.Create(shell),
             CompactLogCommand.Create(shell),

@@ -26,7 +26,8 @@ internal static class PromoteCommand
         Option<ulong?> at = ArchiveArguments.Time("--at", "Promote this moment, which a standby with a delay has not passed yet");
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask before writes may be lost" };
         Option<double> timeout = CommonOptions.Timeout(DefaultPatience);
-        timeout.Description = "Time to wait for the primary's confirmation: seconds, or a number with a unit (30s, 2m)";
+        timeout.Description =
+            "Time to wait for the primary's confirmation, or for a lost source: seconds, or a number with a unit (30s, 2m)";
         Option<string?> config = CommonOptions.Config("Configuration file of a node of the standby");
         var command = new Command("promote", "Lets a standby take the place of its primary. Loses nothing if the primary still runs.")
         {
@@ -44,7 +45,8 @@ internal static class PromoteCommand
                     settings.Standby.Source,
                     settings.Archive.Target,
                     parsed.GetValue(at),
-                    TimeSpan.FromSeconds(parsed.GetValue(timeout))
+                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                    Shell.Operator
                 );
                 TimelineHeader seal = await PromoteAsync(
                     shell,
@@ -80,11 +82,11 @@ internal static class PromoteCommand
         CancellationToken cancellation
     )
     {
+        IArchiveTarget? source = null;
         try
         {
-            using IArchiveTarget source = CommandTarget.Open(shell, options.Source);
             using IArchiveTarget? own = TryOpen(shell, options.Target);
-            var promoter = new Promoter(RootOf(source, settings.Standby.KeyFile), site, options, TimeProvider.System, Random.Shared)
+            var promoter = new Promoter(OpenSource, site, options, TimeProvider.System, Random.Shared)
             {
                 OwnArchive = own is null ? null : new OwnArchive(RootOf(own, settings.Archive.KeyFile), TimeProvider.System),
                 HasTokens = settings.Security.TokensFile.Length > 0,
@@ -109,6 +111,12 @@ internal static class PromoteCommand
                 e
             );
         }
+        finally
+        {
+            source?.Dispose();
+        }
+
+        ArchiveRoot OpenSource() => RootOf(source ??= CommandTarget.Open(shell, options.Source), settings.Standby.KeyFile);
     }
 
     private static ArchiveRoot RootOf(IArchiveTarget target, string keyFile)
@@ -133,8 +141,9 @@ internal static class PromoteCommand
     private static string Describe(TimelineHeader seal, PromotionOptions options)
     {
         Promotion promotion = seal.Promotion!;
-        string outcome = promotion.IsComplete
-            ? "Promoted. The primary had stopped, and nothing is lost."
+        string outcome =
+            promotion.IsRenewed ? "Promoted."
+            : promotion.IsComplete ? "Promoted. The primary had stopped, and nothing is lost."
             : $"Promoted, with every write that the primary has acknowledged until {Moment.Text(promotion.UntilMs)}.\n"
                 + $"The former primary stops for good when it reaches {options.Source}. Unless it has confirmed its stop, it cannot "
                 + "know until then, and may go on serving its clients. 'lattice admin export-abandoned N' there prints the records that "
@@ -169,7 +178,8 @@ internal static class PromoteCommand
 
     private sealed class Site(Shell shell, ClusterLocation location, bool isAgreed) : IPromotionSite
     {
-        public Task<SiteAnswer[]> AskNodesAsync(CancellationToken cancellation) => SiteQuery.AskAsync(location, cancellation);
+        public Task<SiteAnswer[]> AskNodesAsync(PromotionOrder? order, CancellationToken cancellation) =>
+            SiteQuery.AskAsync(location, order, cancellation);
 
         public void Tell(string progress) => shell.Error.WriteLine(progress);
 

@@ -167,6 +167,10 @@ public sealed record NodeStatus
     [Id(104)]
     public int ArchiveKeepDays { get; init; }
 
+    /// <summary>Whether the cluster answers no client, because the promotion of its standby has asked for that.</summary>
+    [Id(131)]
+    public bool IsPaused { get; init; }
+
     /// <summary>What an unreachable node does before it opens its ports, such as loading a snapshot file; otherwise null.</summary>
     [Id(130)]
     public string? StartStep { get; init; }

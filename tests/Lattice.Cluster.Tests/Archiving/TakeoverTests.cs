@@ -5,7 +5,7 @@ namespace Lattice.Cluster.Tests.Archiving;
 public sealed class TakeoverTests
 {
     private static readonly History First = new(2, [], []);
-    private static readonly History Promoted = First.Promote([], [], [], isComplete: false, nowMs: 0, new Random(1));
+    private static readonly History Promoted = First.Promote([], [], [], isComplete: false, nowMs: 0, who: null, new Random(1));
 
     [Theory]
     [InlineData(true)]
@@ -25,7 +25,7 @@ public sealed class TakeoverTests
 
         Assert.False(Promoted.HasTakenOverFrom(restored));
         Assert.False(Recover(Promoted, 5, isRestore: false).HasTakenOverFrom(restored));
-        Assert.True(Promoted.Promote([], [], [], isComplete: false, nowMs: 0, new Random(2)).HasTakenOverFrom(restored));
+        Assert.True(Promoted.Promote([], [], [], isComplete: false, nowMs: 0, who: null, new Random(2)).HasTakenOverFrom(restored));
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class TakeoverTests
         Assert.Equal([switched.Id, Promoted.Id], switchedBack.Kept);
         Assert.Empty(Recover(switchedBack, 3, isRestore: false).Kept);
 
-        static History Switch(History parent, int seed) => parent.Promote([], [], [], isComplete: true, nowMs: 0, new Random(seed));
+        static History Switch(History parent, int seed) => parent.Promote([], [], [], isComplete: true, nowMs: 0, who: null, new Random(seed));
     }
 
     private static History Recover(History parent, ulong id, bool isRestore) =>

@@ -134,7 +134,7 @@ public sealed class EmbeddedRebuildTests
         await DivergeAsync(client, node, "disk", 1, load: null);
         await Eventually.HoldsAsync(() => node.Host.Status().Replicas.Count == 0, Timeout, "the replicas are closed");
 
-        Assert.Null(await ProbeTwiceAsync(node, known.NewestMs, keyFile));
+        Assert.Null(await ProbeTwiceAsync(node, known.NewestMs, ArchivedNodes.RootOf(target, keyFile)));
 
         // An archiver that was listing the timelines when its node halted continues with this search. Finding none would begin a new one.
         List<Timeline> timelines = await ArchivedNodes.RootOf(target, keyFile).ListAsync(damaged: _ => { });
@@ -145,22 +145,14 @@ public sealed class EmbeddedRebuildTests
     }
 
     /// <summary>Runs a new probe, as a start does, and returns its failure. The node's own has passed, and is not due for long.</summary>
-    private static async Task<string?> ProbeTwiceAsync(InProcessNode node, ulong newestMs, string keyFile)
+    private static async Task<string?> ProbeTwiceAsync(InProcessNode node, ulong newestMs, ArchiveRoot root)
     {
         ArchiveState state = ActivatorUtilities.CreateInstance<ArchiveState>(node.Services);
         state.NewestMs = newestMs;
         ArchiveLog log = ActivatorUtilities.CreateInstance<ArchiveLog>(node.Services, state);
-        using TargetProbe probe = ActivatorUtilities.CreateInstance<TargetProbe>(node.Services, state, log);
-        await probe.StartAsync(CancellationToken.None);
-
-        // Each round begins by reading the keys. So two rounds have ended when the third new key is known.
-        for (int added = 1; added <= 3; added++)
-        {
-            await File.AppendAllTextAsync(keyFile, ArchivedNodes.NewKey());
-            await Eventually.HoldsAsync(() => state.KeyIds.Count == 1 + added, Timeout, "the probe reads the keys");
-        }
-
-        await probe.StopAsync(CancellationToken.None);
+        TargetProbe probe = ActivatorUtilities.CreateInstance<TargetProbe>(node.Services, state, log);
+        await probe.LookAsync(root);
+        await probe.LookAsync(root);
         return state.ProbeFailure;
     }
 

@@ -316,9 +316,9 @@ public sealed class StandbyTests(ITestOutputHelper output)
         Kill(sites.West);
         await AppendAsync(sites, last => last with { Entries = [], Marks = SegmentMarks.Paused | SegmentMarks.Closed });
 
-        ProcessResult declined = sites.East.RunWithInput("no\n"u8.ToArray(), "admin", "promote");
+        ProcessResult declined = sites.East.RunWithInput("no\n"u8.ToArray(), "admin", "promote", "--timeout", "1");
 
-        Assert.Matches("(?s)stopped for an earlier promotion.*Not confirmed", declined.Errors);
+        Assert.Matches("(?s)The primary has not confirmed.*Later writes may be lost.*Not confirmed", declined.Errors);
     }
 
     [Fact]

@@ -12,6 +12,8 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
 
     public bool IsAway { get; set; }
 
+    public bool DeniesDeletions { get; set; }
+
     /// <summary>While it is set, the parts of snapshots are on their way, like those of a large cluster.</summary>
     public bool HoldsParts { get; set; }
 
@@ -98,7 +100,9 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
             bucket.RunAsync<IReadOnlyList<string>>(process, () => bucket.List(folder), cancellation);
 
         public Task DeleteAsync(string name, CancellationToken cancellation) =>
-            bucket.RunAsync(process, () => bucket._objects.Remove(name), cancellation);
+            bucket.DeniesDeletions
+                ? Task.FromException(new IOException("Access denied."))
+                : bucket.RunAsync(process, () => bucket._objects.Remove(name), cancellation);
 
         public void Dispose() { }
     }

@@ -147,7 +147,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
     {
         Host.Layer = Get<SimulatedEtcdHost>();
         _ = _silos.Cluster.Spawn(Get<WithdrawalExchange>().BeforeStartAsync);
-        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync(CancellationToken.None);
+        Get<TargetWatch>().GuardClients(CancellationToken.None);
         foreach (IHostedService service in Get<IEnumerable<IHostedService>>().Append(Get<Archiver>()))
         {
             await service.StartAsync(CancellationToken.None);

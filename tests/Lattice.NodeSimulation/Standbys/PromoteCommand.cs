@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Standby;
+using Lattice.NodeSimulation.Operators;
 
 namespace Lattice.NodeSimulation.Standbys;
 
@@ -17,30 +18,32 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
     /// <summary>Whether the operator refuses any loss, and repeats the command until none is announced.</summary>
     public bool RefusesLoss { get; init; }
 
+    /// <summary>Whether the operator agrees to nothing.</summary>
+    public bool RefusesAll { get; init; }
+
     public bool MayBeKilled { get; init; }
+
+    /// <summary>The site whose time the operator takes if the command refuses a clock.</summary>
+    public Region? Primary { get; init; }
 
     /// <summary>The last warning about a loss that the operator has accepted; null: none.</summary>
     public string? AcceptedLoss { get; private set; }
+
+    /// <summary>Runs the command once.</summary>
+    public Task<TimelineHeader> StartAsync()
+    {
+        _process = new OtherProcess(site.Cluster.Clock, site.Cluster.Machines[0].Clock);
+        var store = new ObjectStore(defects.OfSite(site.Source!.ConnectAs(_process.Caller), site.Name), _process, CancellationToken.None);
+        var options = new PromotionOptions("the bucket", site.Name, AtMs, Patience, OperatorConsole.Who);
+        return new Promoter(() => new ArchiveRoot(store, () => site.Keys), this, options, _process, random.Fork()).RunAsync(default);
+    }
 
     /// <summary>Returns the seal; null if another standby was faster.</summary>
     public async Task<TimelineHeader?> RunAsync()
     {
         for (int attempt = 1; ; attempt++)
         {
-            _process = new OtherProcess(site.Cluster.Clock, site.Cluster.Machines[0].Clock);
-            var store = new ObjectStore(
-                defects.OfSite(site.Source!.ConnectAs(_process.Caller), site.Name),
-                _process,
-                CancellationToken.None
-            );
-            var options = new PromotionOptions("the bucket", site.Name, AtMs, Patience);
-            Task<TimelineHeader> running = new Promoter(
-                new ArchiveRoot(store, () => site.Keys),
-                this,
-                options,
-                _process,
-                random.Fork()
-            ).RunAsync(default);
+            Task<TimelineHeader> running = StartAsync();
             bool isKilled = MayBeKilled && attempt < 4 && random.Chance(0.4);
             await Task.WhenAny(running, site.Cluster.DelayAsync(isKilled ? random.Exponential(2_500) : 1_000_000));
             _process.Die();
@@ -57,20 +60,31 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
                 return null;
             }
 
+            if (failure?.StartsWith("The clock of", StringComparison.Ordinal) == true)
+            {
+                site.SetClocks(Primary!.LatestMs);
+                site.Cluster.Coverage.Count("standby: corrected clocks");
+            }
+
             // While the operator hesitated, the standby may have passed the moment.
             AtMs = failure?.Contains("cannot go back", StringComparison.Ordinal) == true ? null : AtMs;
             await site.Cluster.DelayAsync(random.Chance(0.15) ? 25_000 : random.Exponential(1_000));
         }
     }
 
-    public Task<SiteAnswer[]> AskNodesAsync(CancellationToken cancellation) => Task.FromResult(site.Ask());
+    public Task<SiteAnswer[]> AskNodesAsync(PromotionOrder? order, CancellationToken cancellation) => Task.FromResult(site.Ask(order));
 
     public void Tell(string progress) => site.Cluster.Trace.Line(0, $"PROMOTE on site {site.Name}: {progress}");
 
     public Task ConfirmAsync(string warning, CancellationToken cancellation)
     {
         Tell(warning);
-        if (warning.Contains("may be lost", StringComparison.Ordinal))
+        if (RefusesAll)
+        {
+            throw new IOException($"Not confirmed: {warning}");
+        }
+
+        if (warning.Contains("may be lost", StringComparison.Ordinal) || warning.Contains("cannot be told", StringComparison.Ordinal))
         {
             AcceptedLoss = RefusesLoss ? throw new IOException("Not confirmed.") : warning;
         }

@@ -4,6 +4,7 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Core.Histories;
 using Lattice.Core.Replay;
+using Lattice.Core.Replication;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Standby;
@@ -69,6 +70,9 @@ internal sealed class Region
     /// <summary>Whether its machines reach no bucket.</summary>
     public bool IsCutOff { get; set; }
 
+    /// <summary>The machines whose standby reaches no peer, and is reached by none.</summary>
+    public HashSet<int> Isolated { get; } = [];
+
     public IEnumerable<StandbyStatus> Standbys => _standbys.Values.Select(standby => standby.Node.Status);
 
     /// <summary>The latest time that a clock of the site shows.</summary>
@@ -77,7 +81,14 @@ internal sealed class Region
     public ulong EarliestMs => Cluster.Machines.Min(machine => Moment.Of(machine.Clock.GetUtcNow()));
 
     /// <summary>Returns what the gateways say. That of a node opens when the system group has had a leader.</summary>
-    public SiteAnswer[] Ask() =>
+    public SiteAnswer[] Ask(PromotionOrder? order = null)
+    {
+        foreach ((_, StandbyNode node) in order is null ? [] : _standbys.Values.ToArray())
+        {
+            node.Obey(PromotionOrder.Decode(order!.Encode()));
+        }
+
+        return
         [
             .. from machine in Cluster.Machines
             let standby = _standbys.TryGetValue(machine, out var running) ? StandbyStatus.TryDecode(running.Node.Status.Encode()) : null
@@ -85,6 +96,16 @@ internal sealed class Region
             let history = node is { Process.Alive: true } ? node.Host.History.Own : null
             select new SiteAnswer(machine.Id, standby, history is null ? [] : [history.Id, .. history.Ended]),
         ];
+    }
+
+    /// <summary>The operator sets the clocks of all machines.</summary>
+    public void SetClocks(ulong nowMs)
+    {
+        foreach (Machine machine in Cluster.Machines)
+        {
+            machine.Clock.Skew += Moment.ToTime(nowMs) - machine.Clock.GetUtcNow();
+        }
+    }
 
     public void Stop()
     {
@@ -132,7 +153,6 @@ internal sealed class Region
             GapAfter = TimeSpan.FromSeconds(3),
             CleanupInterval = TimeSpan.FromSeconds(10),
             LongestPause = TimeSpan.FromSeconds(12),
-            LongestPromotion = TimeSpan.FromSeconds(20),
         };
 
     private StandbyPolicy? StandbyPolicyOf(BucketCaller caller, Func<IArchiveTarget, IArchiveTarget> spoil) =>
@@ -162,7 +182,11 @@ internal sealed class Region
 
         machine.Power.TurnOn();
         var process = new OtherProcess(Cluster.Clock, machine.Clock) { AfterEvent = () => NoticePowerFailure(machine) };
-        NodeInfo node = Silos.Describe(machine) with { Standby = StandbyPolicyOf(process.Caller, target => _defects.OfSite(target, Name)) };
+        NodeInfo node = Silos.Describe(machine) with
+        {
+            Archive = PolicyOf(Target, process.Caller, static target => target),
+            Standby = StandbyPolicyOf(process.Caller, target => _defects.OfSite(target, Name)),
+        };
         try
         {
             _abandoned.Remove(machine, out AbandonedHistoryException? abandoned);
@@ -175,11 +199,16 @@ internal sealed class Region
                 Cluster.OptionsOf(machine),
                 machine.Disk,
                 directory => _defects.OfStandby(machine.StoreIn(directory).Open()),
-                new Connector(Silos, process),
+                new Connector(this, machine.Id, process),
                 process,
-                machine.Random.Fork()
-            );
-            var standby = new StandbyNode(node, devices, new RunLog(Cluster, machine));
+                machine.Random.Fork(),
+                new RunLog(Cluster, machine)
+            )
+            {
+                ScrubBytesPerSecond = 1L << 40,
+            };
+            var standby = new StandbyNode(node, devices);
+            machine.Disk.CreateDirectory(machine.DataDirectory);
             standby.Open(abandoned);
             _standbys[machine] = (process, standby);
             _ = Cluster.Spawn(() => RunAsync(machine, process, standby));
@@ -232,23 +261,34 @@ internal sealed class Region
         }
     }
 
-    private sealed class Connector(Silos silos, OtherProcess process) : IPeerConnector
+    private sealed class Connector(Region site, int self, OtherProcess process) : IPeerConnector
     {
         public string Address => throw new NotSupportedException();
 
         public Task<FrameConnection?> ConnectAsync(EndPoint peer, ReadOnlyMemory<byte> beginning) => throw new NotSupportedException();
 
-        public Task<byte[]> AskAsync(EndPoint peer, ReadOnlyMemory<byte> beginning, CancellationToken deadline) =>
-            process
-                .Receive(
-                    silos.CallAsync(
-                        from: null,
-                        silos.Find(((IPEndPoint)peer).Port),
-                        node => SimulatedConnector.ServeAsync(node, beginning),
-                        Timeout.InfiniteTimeSpan,
-                        new SocketException((int)SocketError.ConnectionRefused)
-                    )
-                )
-                .WaitAsync(deadline);
+        public Task<byte[]> AskAsync(EndPoint peer, ReadOnlyMemory<byte> beginning, CancellationToken deadline)
+        {
+            int id = ((IPEndPoint)peer).Port;
+            var refused = new SocketException((int)SocketError.ConnectionRefused);
+            if (site.Isolated.Overlaps([self, id]))
+            {
+                return Task.FromException<byte[]>(refused);
+            }
+
+            if (site._standbys.Keys.Any(machine => machine.Id == id))
+            {
+                return Task.FromResult<byte[]>([(byte)OutcomeKind.NoSuchGroup]);
+            }
+
+            Task<byte[]> answer = site.Silos.CallAsync(
+                from: null,
+                site.Silos.Find(id),
+                node => SimulatedConnector.ServeAsync(node, beginning),
+                Timeout.InfiniteTimeSpan,
+                refused
+            );
+            return process.Receive(answer).WaitAsync(deadline);
+        }
     }
 }

@@ -77,6 +77,12 @@ internal sealed class StandbyRun
 
         /// <summary>A standby with a delay is promoted to an earlier moment.</summary>
         Mistake,
+
+        /// <summary>Nothing fails, but the standby may have a defect.</summary>
+        BadDay,
+
+        /// <summary>The primary loses its power, and its bucket is away until the promotion has ended.</summary>
+        LostSource,
     }
 
     private SimulatedCluster Cluster => _sites[0].Cluster;
@@ -98,7 +104,7 @@ internal sealed class StandbyRun
             AwaitHealthyPrimary();
             for (int i = 0; i < Switches; i++)
             {
-                Switch(_random.Pick([Occasion.Planned, Occasion.Planned, Occasion.Disaster, Occasion.Partition, Occasion.Mistake]));
+                Switch(_random.Pick([Occasion.Planned, Occasion.BadDay, .. Enum.GetValues<Occasion>()]));
             }
         }
         finally
@@ -111,7 +117,7 @@ internal sealed class StandbyRun
     {
         Cluster.Trace.Line(0, $"EVENT: {occasion} on site {_primary.Name}");
         Region former = _primary;
-        Region[] candidates = occasion == Occasion.Mistake ? [_random.Pick(Standbys)] : Standbys;
+        Region[] candidates = occasion >= Occasion.Mistake ? [_random.Pick(Standbys)] : Standbys;
         Follow(Standbys, occasion == Occasion.Mistake ? candidates[0] : null);
 
         var calm = new CancellationTokenSource();
@@ -130,7 +136,16 @@ internal sealed class StandbyRun
 
         // While the clocks of its groups are ahead, each fault ends the primary's timeline. A planned switch needs one that lasts.
         Cluster.Clock.After(LongestFaults, calm.Cancel);
-        (PromoteCommand command, TimelineHeader seal) = Promote(occasion, candidates);
+        if (occasion >= Occasion.BadDay)
+        {
+            calm.Cancel();
+            Cluster.Await("the end of the faults", () => disturbing);
+            AwaitHealthyPrimary();
+            Cluster.Await("all nodes of the standby", () => UntilAsync(() => IsFollowing(candidates[0])));
+        }
+
+        (PromoteCommand command, TimelineHeader seal) = TryBadDay(occasion, candidates[0]) ?? Promote(occasion, candidates);
+        former.Target.IsAway &= occasion != Occasion.LostSource;
         calm.Cancel();
         Cluster.Await("the end of the faults", () => disturbing);
         AwaitHealthyPrimary();
@@ -168,19 +183,35 @@ internal sealed class StandbyRun
         }
     }
 
+    private static bool IsFollowing(Region site) => site.Standbys.Count(node => node.IsPromotable) == site.Cluster.Machines.Count;
+
+    private (PromoteCommand Command, TimelineHeader Seal)? TryBadDay(Occasion occasion, Region standby)
+    {
+        (PromoteCommand, TimelineHeader)? promoted = null;
+        if (occasion == Occasion.BadDay)
+        {
+            Cluster.Await("the bad day", async () => promoted = await new BadDay(_primary, standby, _defects, _random.Fork()).RunAsync());
+        }
+
+        _primary = promoted is null ? _primary : standby;
+        return promoted;
+    }
+
     private (PromoteCommand Command, TimelineHeader Seal) Promote(Occasion occasion, Region[] candidates)
     {
-        if (occasion == Occasion.Disaster)
+        if (occasion is Occasion.Disaster or Occasion.LostSource)
         {
             _primary.Stop();
         }
 
+        _primary.Target.IsAway |= occasion == Occasion.LostSource;
         _primary.IsCutOff = occasion == Occasion.Partition;
         ulong? atMs = occasion == Occasion.Mistake ? ChooseMoment(candidates[0]) : null;
         PromoteCommand[] commands = Array.ConvertAll(candidates, site => new PromoteCommand(site, _defects, _random.Fork())
         {
             AtMs = atMs,
-            RefusesLoss = occasion == Occasion.Planned,
+            Primary = _primary,
+            RefusesLoss = occasion is Occasion.Planned or Occasion.BadDay,
             MayBeKilled = atMs is null,
         });
         TimelineHeader?[] seals = [];
@@ -219,9 +250,7 @@ internal sealed class StandbyRun
         Array.ForEach(removed, machine => machine.Wipe());
         Follow([former], delayed: null);
         returnedAt ??= Cluster.Clock.Now;
-        Cluster.Await("the former primary as a standby", () =>
-            UntilAsync(() => former.Standbys.Count(node => node.IsPromotable) == former.Cluster.Machines.Count)
-        );
+        Cluster.Await("the former primary as a standby", () => UntilAsync(() => IsFollowing(former)));
         return returnedAt;
     }
 

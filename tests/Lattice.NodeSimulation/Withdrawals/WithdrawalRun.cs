@@ -175,7 +175,7 @@ internal sealed class WithdrawalRun
             _primary.Stop();
         }
 
-        var command = new PromoteCommand(_standby, _defects, _random.Fork()) { AtMs = beforeMs };
+        var command = new PromoteCommand(_standby, _defects, _random.Fork()) { AtMs = beforeMs, Primary = _primary };
         Cluster.Await("the promoted cluster", () =>
             Task.WhenAll(command.RunAsync(), _secrets.RequireWithdrawnAsync(_standby, [.. _standby.Cluster.Machines]))
         );

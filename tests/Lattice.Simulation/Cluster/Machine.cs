@@ -84,6 +84,9 @@ internal sealed class Machine
     /// <summary>Whether a whole node has found that its data is wrong, and has neither lost that data nor served it again.</summary>
     public bool IsHalted { get; set; }
 
+    /// <summary>Whether a row of the state that it has as a standby was damaged.</summary>
+    public bool HasDamagedStandby { get; set; }
+
     /// <summary>Feature levels of the installed binary, if that is an earlier version.</summary>
     public LevelRange? FormerVersion { get; set; }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Catalog;
 using Lattice.Core.Histories;
@@ -8,8 +7,6 @@ using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Archiving;
 
@@ -18,21 +15,15 @@ namespace Lattice.Node.Archiving;
 /// A test of a restore may have the target of production by mistake, and must not stop production. So a restored history that appears
 /// while this cluster serves and reads the target counts as a copy. The system group remembers that.
 /// </remarks>
-internal sealed partial class HistoryWatch(
+internal sealed class ArchivedHistories(
     NodeInfo node,
     ReplicaHost host,
     ArchivedCluster cluster,
     SystemRecordStore records,
-    ArchiveState state,
-    ILogger<HistoryWatch> logger
-) : BackgroundService
+    ArchiveState state
+)
 {
     private static readonly TimeSpan RecordTimeout = TimeSpan.FromSeconds(5);
-
-    // A target that fails delays the first writes of a cluster this long.
-    private static readonly TimeSpan LongestFirstLook = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan VoteInterval = TimeSpan.FromMilliseconds(100);
 
     // Longer than a failover, or a short outage of the target.
     private static readonly TimeSpan LongestAbsence = TimeSpan.FromMinutes(2);
@@ -40,9 +31,6 @@ internal sealed partial class HistoryWatch(
     // The restored histories that have appeared beside this cluster, and whether each has its record.
     private readonly ConcurrentDictionary<ulong, bool> _copies = new();
     private volatile Look? _lastWhileServing;
-
-    /// <summary>The cluster's own archive, and that of the site which may have taken its place.</summary>
-    private IEnumerable<ArchivePolicy> Targets => new[] { node.Archive, node.Standby?.Source }.OfType<ArchivePolicy>();
 
     private bool HasServedMeanwhile =>
         _lastWhileServing is { } last && last.History == host.HistoryId && cluster.Time.GetElapsedTime(last.At) < LongestAbsence;
@@ -83,64 +71,8 @@ internal sealed partial class HistoryWatch(
         return true;
     }
 
-    /// <summary>Holds the writes of a starting node until it has looked for a seal. A former primary would lose them.</summary>
-    /// <returns>Never faulted.</returns>
-    public async Task LookBeforeFirstWriteAsync(CancellationToken stopping)
-    {
-        if (!Targets.Any())
-        {
-            return;
-        }
-
-        host.AwaitsArchive = true;
-
-        // A look tells a restored node nothing until it has begun or joined a history.
-        while (host.History.Report() is { HasVote: false, IsEmpty: false } && !stopping.IsCancellationRequested)
-        {
-            await Task.Delay(VoteInterval, cluster.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        using var deadline = new CancellationTokenSource(LongestFirstLook, cluster.Time);
-        Task looks = Task.WhenAll(Targets.Select(policy => Task.Run(() => WatchAsync(policy, isOnce: true, deadline.Token))));
-        await looks.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        host.AwaitsArchive = false;
-    }
-
-    /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(Targets.Select(policy => WatchAsync(policy, isOnce: false, stoppingToken)));
-
-    private async Task WatchAsync(ArchivePolicy policy, bool isOnce, CancellationToken stopping)
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            try
-            {
-                using IArchiveTarget target = policy.OpenTarget();
-                var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, stopping), policy.LoadKeys);
-                for (Listing? last = await LookAsync(root, policy, null); !isOnce; last = await LookAsync(root, policy, last))
-                {
-                    await Task.Delay(policy.Interval, cluster.Time, stopping);
-                }
-
-                return;
-            }
-            catch (Exception e)
-            {
-                // Whatever the target's SDK throws, the node goes on. The archiver and the probe report a failing target.
-                LogUnread(e);
-                TimeSpan pause = isOnce ? policy.Pause : policy.Interval;
-                await Task.Delay(pause, cluster.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    /// <summary>Returns the first history on the way to a later one that a restore has begun; null if there is none.</summary>
-    private static ulong? FindRestore(History later, ulong own) =>
-        later.Since(own) is { } branches ? Array.Find(branches, branch => branch.IsRestore)?.Id : later.Id;
-
     /// <summary>Returns the listing on which the next look can rely; null if that has to list the timelines again.</summary>
-    private async Task<Listing?> LookAsync(ArchiveRoot root, ArchivePolicy policy, Listing? last)
+    public async Task<Listing?> LookAsync(ArchiveRoot root, ArchivePolicy policy, Listing? last)
     {
         // A restored node is meant to have an earlier history. It serves nothing until it has begun or joined another one.
         if (host.History.Report() is not { HasVote: true, Own: not null, Successor: null } own)
@@ -164,6 +96,10 @@ internal sealed partial class HistoryWatch(
         bool isSettled = await MayContinueAsync(timelines);
         return isSettled ? new Listing(number, cluster.Time.GetTimestamp()) : null;
     }
+
+    /// <summary>Returns the first history on the way to a later one that a restore has begun; null if there is none.</summary>
+    private static ulong? FindRestore(History later, ulong own) =>
+        later.Since(own) is { } branches ? Array.Find(branches, branch => branch.IsRestore)?.Id : later.Id;
 
     private void NoteLook(ulong history)
     {
@@ -205,10 +141,7 @@ internal sealed partial class HistoryWatch(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "The histories in the archive could not be read")]
-    private partial void LogUnread(Exception cause);
-
-    private sealed record Listing(int NextNumber, long At);
+    public sealed record Listing(int NextNumber, long At);
 
     private sealed record Look(ulong History, long At);
 }

@@ -1,0 +1,128 @@
+using System.Net;
+using Lattice.Archive.Format;
+using Lattice.Archive.Targets;
+using Lattice.Archive.Timelines;
+using Lattice.Client;
+using Lattice.Core.Consensus;
+using Lattice.EndToEnd.Tests.Harness;
+using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
+using static Lattice.EndToEnd.Tests.Archives.StandbySites;
+
+namespace Lattice.EndToEnd.Tests.Archives;
+
+/// <summary>A promotion on a bad day ends with one site that serves.</summary>
+[Full(Part.Standby)]
+public sealed class WaysOutTests
+{
+    [Fact]
+    public async Task A_paused_primary_is_not_ready_and_one_command_lets_it_serve_without_its_archive()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.West.WaitForArchive(DateTimeOffset.UtcNow);
+        using (IArchiveTarget target = TargetAddress.Open(sites.TargetOf("west")))
+        {
+            var root = new ArchiveRoot(new ObjectStore(target, TimeProvider.System, default), () => ArchiveKeys.Load(sites.KeyFile));
+            PromotionNotes notes = (await SourceSurvey.TakeAsync(root)).Current!.OpenNotes();
+            Assert.True(await notes.TryAppendAsync(PromotionNote.RequestOf([new Member(1, Incarnation: 1)])));
+            await Eventually.HoldsAsync(notes.ReadAsync, note => note!.IsPaused, Deadline, "the primary confirms");
+        }
+
+        Directory.Move(sites.TargetOf("west"), sites.TargetOf("lost"));
+
+        using var probe = new HttpClient();
+        using HttpResponseMessage ready = await probe.GetAsync(new Uri($"{sites.West.PageOf(1)}health/ready"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.StatusCode);
+        Assert.Contains("lattice admin resume", sites.West.Run("status").Output, StringComparison.Ordinal);
+        Assert.Contains("Be sure that", sites.West.RunWithInput("no\n"u8.ToArray(), "admin", "resume").Errors, StringComparison.Ordinal);
+        Assert.NotEqual(0, sites.West.Run("put", "key", "paused", "--timeout", "1").ExitCode);
+
+        sites.West.Succeed("admin", "resume", "--yes");
+        sites.West.Succeed("put", "key", "resumed");
+    }
+
+    [Fact]
+    public void A_standby_without_its_source_is_promoted_and_seals_the_source_when_that_returns()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 3);
+        sites.East.StartAll();
+        sites.West.Succeed("put", "kept", "by the standby");
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+        Directory.Move(sites.TargetOf("west"), sites.TargetOf("lost"));
+
+        ProcessResult declined = sites.East.RunWithInput("no\n"u8.ToArray(), "admin", "promote", "--timeout", "1");
+        Assert.Matches("(?s)can be promoted with what it has.*Not confirmed", declined.Errors);
+        sites.East.Succeed("admin", "promote", "--yes", "--timeout", "1");
+
+        Assert.Equal("kept\tby the standby\n", sites.East.Succeed("scan", "kept"));
+
+        Directory.Move(sites.TargetOf("lost"), sites.TargetOf("west"));
+        NodeProcess returned = sites.West.Start(1);
+        Assert.True(returned.WaitForExit(Deadline), sites.East.Logs());
+        Assert.Contains("is of a former primary", returned.Output, StringComparison.Ordinal);
+        sites.East.WaitUntilHealthy(Deadline);
+    }
+
+    [Fact]
+    public async Task A_primary_that_was_frozen_during_the_promotion_acknowledges_nothing()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        await using LatticeClient client = await sites.West.ConnectToOnlyAsync(1, TimeSpan.FromSeconds(5));
+        sites.West[1].Pause();
+        sites.East.Succeed("admin", "promote", "--yes", "--timeout", "2");
+
+        Task late = client.PutAsync("late", "only in the west");
+        sites.West[1].Resume();
+
+        await Assert.ThrowsAnyAsync<LatticeException>(() => late);
+        Assert.True(sites.West[1].WaitForExit(Deadline), sites.West.Logs());
+    }
+
+    [Fact]
+    public async Task Only_an_admin_promotes_and_the_node_goes_on_with_an_audit_entry_and_without_the_metrics_of_a_standby()
+    {
+        using var files = new SecurityFiles();
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1, files.Tokens, prepare: site =>
+        {
+            if (!File.Exists(files.OperatorTokenFile))
+            {
+                files.CreateOperatorToken(site);
+            }
+        });
+        string viewer = files.PathOf("viewer.token");
+        File.WriteAllText(viewer, sites.West.Succeed("token", "create", "viewer", "--role", "read"));
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+
+        Assert.Contains("Standby Status", sites.East.Run("status", "--token-file", viewer).Output, StringComparison.Ordinal);
+        Assert.Equal(77, sites.East.Run("admin", "promote", "--yes", "--token-file", viewer).ExitCode);
+        sites.West.Succeed("put", "key", "still served");
+        sites.East.Succeed("admin", "promote");
+
+        Eventually.Holds(
+            () => sites.East.Run("admin", "audit").Output,
+            audit => audit.Contains("promot", StringComparison.Ordinal),
+            Deadline,
+            sites.East.Logs
+        );
+        Assert.DoesNotContain("lattice_standby_", await sites.East.MetricsOfAsync(1), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_backup_on_a_standby_has_the_primarys_records_and_its_key()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        string backup = Path.Combine(sites.East.Root, "backup.tar.gz");
+        sites.East.StartAll();
+        sites.West.Succeed("put", "user/ada", "saved");
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+
+        Assert.Contains("encrypted, written and checked", sites.East.Succeed("backup", "1", backup), StringComparison.Ordinal);
+
+        sites.West.Succeed("delete", "user/ada");
+        sites.West.Succeed("restore", "prefix", "user/", backup, "--yes");
+        Assert.Equal("user/ada\tsaved\n", sites.West.Succeed("scan", "user/"));
+    }
+}
