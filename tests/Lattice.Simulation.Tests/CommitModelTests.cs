@@ -1,13 +1,11 @@
-using System.Diagnostics;
+using static Lattice.Simulation.Tests.Spin;
 
 namespace Lattice.Simulation.Tests;
 
-/// <summary>Checks the models in <c>Models</c> with the model checker Spin. Needs the Debian packages <c>spin</c> and <c>gcc</c>.</summary>
+/// <summary>The models of transactions over groups.</summary>
 [Full(Part.Simulator)]
 public sealed class CommitModelTests
 {
-    // -E: a process that never continues stands for a crash, and is no error.
-    private const string FindAssertions = "gcc -O1 -DSAFETY -o pan pan.c && ./pan -E -w24";
     private const string FindDeadlocks = "gcc -DSAFETY -o pan pan.c && ./pan";
 
     // -f: a process that can always continue does so at some time.
@@ -41,26 +39,4 @@ public sealed class CommitModelTests
     [InlineData("NO_SESSION")]
     public async Task The_protocol_needs_each_of_its_rules(string removedRule) =>
         Assert.Contains("assertion violated", await CheckAsync("commit.pml", removedRule, FindAssertions), StringComparison.Ordinal);
-
-    private static void AssertNoErrors(string report)
-    {
-        Assert.Contains("errors: 0", report, StringComparison.Ordinal);
-
-        // These would mean that some states were not visited.
-        Assert.DoesNotMatch("Search not completed|depth too small|out of memory", report);
-    }
-
-    private static async Task<string> CheckAsync(string model, string symbol, string search)
-    {
-        using var folder = new TestFolder();
-        File.Copy(Path.Combine(Repository.Root, "tests/Lattice.Simulation.Tests/Models", model), folder.File(model));
-        string script = $"spin -D{symbol} -a {model} && {search}";
-        using Process process = Process.Start(
-            new ProcessStartInfo("sh", ["-c", $"({script}) 2>&1"]) { WorkingDirectory = folder.Path, RedirectStandardOutput = true }
-        )!;
-        string report = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, report);
-        return report;
-    }
 }
