@@ -153,7 +153,6 @@ public static class LatticeSiloBuilderExtensions
     public static ISiloBuilder UseLatticeClustering(this ISiloBuilder silo, Action<LatticeClusteringOptions>? configure = null)
     {
         silo.Services.AddMembershipTable(configure);
-        silo.Services.AddHostedService<LostWritesWatch>();
         return silo;
     }
 
@@ -204,6 +203,7 @@ public static class LatticeSiloBuilderExtensions
         services.AddSingleton(provided => provided.GetRequiredKeyedService<DataProvider>(key));
         services.TryAddSingleton<ServiceOwner>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, SiloAdmission>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, LostWritesWatch>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StateUpkeep>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, SharedStateCheck>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SharedStateCheck>());

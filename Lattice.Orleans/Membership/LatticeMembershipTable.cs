@@ -104,18 +104,6 @@ internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options
         );
     }
 
-    /// <summary>Whether this silo has to stop, as far as the client knows without a request.</summary>
-    public async Task<bool> MayHaveSeenLostWritesAsync()
-    {
-        if (_self is null)
-        {
-            return false;
-        }
-
-        ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
-        return IClientHistory.Of(lattice).MayLackWritesOf(_known.History) || _beforeLoss is not null;
-    }
-
     // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion);
 

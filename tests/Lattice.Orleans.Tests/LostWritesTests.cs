@@ -51,15 +51,22 @@ public sealed class LostWritesTests(LatticeFixture shared) : IDisposable
         await AssertStopsAsync(silo, 1, known: 1);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Full(Part.Restore)]
-    public async Task A_running_silo_stops_without_waiting_for_its_next_read_of_the_table()
+    public async Task A_running_silo_stops_with_any_membership_and_without_a_read_of_its_table(bool hasOwnMembership)
     {
         await using LatticeFixture lattice = await StartClusterAsync();
         var stop = new RecordedStop();
-        await using TestCluster application = await TestSilos.StartAsync(lattice.Client, _service, silo =>
-            silo.Configure<ClusterMembershipOptions>(o => o.TableRefreshTimeout = TimeSpan.FromDays(1))
-                .Services.AddSingleton<IFatalErrorHandler>(stop)
+        await using TestCluster application = await TestSilos.StartAsync(
+            lattice.Client,
+            _service,
+            silo =>
+                silo.AddLatticeGrainStorage("carts")
+                    .Configure<ClusterMembershipOptions>(o => o.TableRefreshTimeout = TimeSpan.FromDays(1))
+                    .Services.AddSingleton<IFatalErrorHandler>(stop),
+            hasOwnMembership: hasOwnMembership
         );
 
         await lattice.Nodes.RestoreAsync(await lattice.Nodes.BackUpAsync());
@@ -154,14 +161,4 @@ public sealed class LostWritesTests(LatticeFixture shared) : IDisposable
         return table;
     }
 
-    /// <summary>Orleans' own handler would end the process.</summary>
-    private sealed class RecordedStop : IFatalErrorHandler
-    {
-        public TaskCompletionSource<string?> Reason { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public bool IsUnexpected(Exception exception) => true;
-
-        public void OnFatalException(object? sender = null, string? context = null, Exception? exception = null) =>
-            Reason.TrySetResult(context);
     }
-}

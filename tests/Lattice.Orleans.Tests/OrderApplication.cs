@@ -37,7 +37,7 @@ internal sealed class OrderApplication : IAsyncDisposable
         short silos = 1,
         string? service = null,
         TimeProvider? time = null,
-        bool hasOwnMembership = false
+        bool outlivesRestore = false
     )
     {
         var application = new OrderApplication { Version = version ?? Indexed, Service = service ?? LatticeFixture.NewService() };
@@ -51,12 +51,13 @@ internal sealed class OrderApplication : IAsyncDisposable
                     .UseLatticeReminderService()
                     .AddLatticeLogConsistencyProvider("ledgers")
                     .Services.AddSingleton(new ProviderClock(time ?? TimeProvider.System))
+                    .AddSingleton<IFatalErrorHandler, RecordedStop>()
                     .PostConfigure<GrainTypeOptions>(o =>
                         o.Classes.RemoveWhere(type => type == typeof(OrderGrain) && !application.HostsOrders)
                     ),
             client => client.AddLatticeStreams("events"),
             silos,
-            hasOwnMembership: hasOwnMembership
+            hasOwnMembership: outlivesRestore
         );
         return application;
     }

@@ -117,8 +117,8 @@ public sealed class PairTests
         await using var lattice = new LatticeFixture();
         await lattice.InitializeAsync();
 
-        // Lattice's membership table would stop the silo.
-        await using OrderApplication shop = await OrderApplication.StartAsync(lattice.Client, hasOwnMembership: true);
+        // A silo serves for a moment before it stops.
+        await using OrderApplication shop = await OrderApplication.StartAsync(lattice.Client, outlivesRestore: true);
         ILedgerGrain ledger = shop.Cluster.Client.GetGrain<ILedgerGrain>("a");
         await shop["a"].SetAsync(new Order { Code = "X" }, "stream");
         await ledger.AddAsync(new Cart { Reminders = 1 });
