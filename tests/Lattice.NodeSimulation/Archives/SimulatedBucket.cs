@@ -12,6 +12,9 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
 
     public bool IsAway { get; set; }
 
+    /// <summary>Whether a request gets no reply at all while the bucket is away, as with a region that is cut off.</summary>
+    public bool Hangs { get; set; }
+
     public bool DeniesDeletions { get; set; }
 
     /// <summary>While it is set, the parts of snapshots are on their way, like those of a large cluster.</summary>
@@ -78,6 +81,11 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
         cluster.Clock.After(process.IsAlive() ? Delay() : long.MaxValue / 2, () =>
         {
             bool isAway = IsAway || process.IsCutOff();
+            if (isAway && Hangs)
+            {
+                return;
+            }
+
             T? result = isAway ? default : request();
             bool fails = isAway || (HasFaults && random.Chance(0.01));
             cluster.Coverage.Count("archive: failed requests", fails ? 1 : 0);

@@ -23,6 +23,9 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
 
     public bool MayBeKilled { get; init; }
 
+    /// <summary>Whether the command may end with an error.</summary>
+    public bool MayFail { get; init; } = true;
+
     /// <summary>The site whose time the operator takes if the command refuses a clock.</summary>
     public Region? Primary { get; init; }
 
@@ -51,6 +54,11 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
             if (running.IsCompleted && failure is null)
             {
                 return await running;
+            }
+
+            if (failure is not null && !MayFail)
+            {
+                throw new SimulationFailure($"The promotion has failed: {failure}");
             }
 
             site.Cluster.Trace.Line(0, $"OPERATOR of site {site.Name}: {failure ?? "the command is killed"}");

@@ -146,6 +146,7 @@ internal sealed class StandbyRun
 
         (PromoteCommand command, TimelineHeader seal) = TryBadDay(occasion, candidates[0]) ?? Promote(occasion, candidates);
         former.Target.IsAway &= occasion != Occasion.LostSource;
+        former.Target.Hangs = false;
         calm.Cancel();
         Cluster.Await("the end of the faults", () => disturbing);
         AwaitHealthyPrimary();
@@ -205,6 +206,8 @@ internal sealed class StandbyRun
         }
 
         _primary.Target.IsAway |= occasion == Occasion.LostSource;
+        _primary.Target.Hangs = occasion == Occasion.LostSource && _random.Chance(0.5);
+        Cluster.Coverage.Count("standby: sources that hung", _primary.Target.Hangs ? 1 : 0);
         _primary.IsCutOff = occasion == Occasion.Partition;
         ulong? atMs = occasion == Occasion.Mistake ? ChooseMoment(candidates[0]) : null;
         PromoteCommand[] commands = Array.ConvertAll(candidates, site => new PromoteCommand(site, _defects, _random.Fork())
@@ -213,6 +216,7 @@ internal sealed class StandbyRun
             Primary = _primary,
             RefusesLoss = occasion is Occasion.Planned or Occasion.BadDay,
             MayBeKilled = atMs is null,
+            MayFail = occasion != Occasion.LostSource,
         });
         TimelineHeader?[] seals = [];
         Cluster.Await("the promotion", async () => seals = await Task.WhenAll(commands.Select(command => command.RunAsync())));
