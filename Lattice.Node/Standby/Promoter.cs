@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Standby;
 
@@ -21,8 +22,10 @@ public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, 
 {
     private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(2);
 
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(1);
+
     // The nodes may take this long to notice the loss of their source.
-    private static readonly TimeSpan ShortestSearch = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LongestNotice = TimeSpan.FromSeconds(10);
 
     /// <summary>The archive that this site writes as a primary; null if it has none.</summary>
     public OwnArchive? OwnArchive { get; init; }
@@ -50,40 +53,56 @@ public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, 
     /// <summary>The survey is null if the source is lost: neither the command nor a node has found it for some time.</summary>
     private async Task<(SourceSurvey?, SiteAnswer[])> FindSourceAsync(CancellationToken cancellation)
     {
+        Task<SourceSurvey>? looking = null;
+        long? missedAt = null;
         for (long began = time.GetTimestamp(); ; await Task.Delay(PromotionRun.PollInterval, time, cancellation))
         {
+            // A lost source may leave each request without an answer for long.
+            looking ??= SurveyAsync();
+            await looking.WaitAtMostAsync(LongestSilence, time, cancellation);
             SiteAnswer[] answers = await site.AskNodesAsync(order: null, cancellation);
-            if (StandbysAmong(answers).Any(node => node.Cut?.Seal == PromotionOrder.NoSource || node.Accepted is not null))
+            StandbyStatus[] nodes = [.. StandbysAmong(answers)];
+            if (Array.Exists(nodes, node => node.Cut?.Seal == PromotionOrder.NoSource || node.Accepted is not null))
             {
                 return (null, answers);
             }
 
-            bool isLostForNodes =
-                StandbysAmong(answers).Any(node => node.IsPromotable) && StandbysAmong(answers).All(node => node.LacksSource);
-            TimeSpan waited = time.GetElapsedTime(began);
-            bool hasWaited = waited >= options.Patience && (isLostForNodes || waited >= ShortestSearch);
-            try
+            if (looking is { IsCompletedSuccessfully: true, Result: not { Current: null, Seal: null } })
             {
-                SourceSurvey survey = await SourceSurvey.TakeAsync(openSource());
-                if (
-                    survey is not { Current: null, Seal: null }
-                    || (hasWaited && !isLostForNodes)
-                    || !StandbysAmong(answers).Any(node => node.IsPromotable)
-                )
-                {
-                    return (survey, answers);
-                }
-            }
-            catch (IOException) when (isLostForNodes || (!hasWaited && StandbysAmong(answers).Any()))
-            {
-                // It may be away only for a moment, or the nodes have not noticed its loss yet.
+                return (await looking, answers);
             }
 
+            bool hasWaited = time.GetElapsedTime(began) >= options.Patience;
+            bool hasState = Array.Exists(nodes, node => node.IsPromotable);
+            bool isLostForNodes = hasState && Array.TrueForAll(nodes, node => node.LacksSource);
             if (hasWaited && isLostForNodes)
             {
                 return (null, answers);
             }
+
+            if (!looking.IsCompleted)
+            {
+                continue;
+            }
+
+            // Only this command lacks the source, or nothing could be promoted without it.
+            missedAt ??= time.GetTimestamp();
+            if (!hasState || (hasWaited && time.GetElapsedTime(missedAt.Value) >= LongestNotice))
+            {
+                return (await looking, answers);
+            }
+
+            looking = null;
         }
+    }
+
+    private Task<SourceSurvey> SurveyAsync()
+    {
+        Task<SourceSurvey> survey = TakeAsync();
+        TaskWaits.Observe(survey);
+        return survey;
+
+        async Task<SourceSurvey> TakeAsync() => await SourceSurvey.TakeAsync(openSource());
     }
 
     /// <summary>The new cluster may write to the source, after the seal.</summary>

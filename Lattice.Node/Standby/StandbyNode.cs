@@ -12,6 +12,7 @@ using Lattice.Node.Hosting;
 using Lattice.Node.Settings;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Standby;
 
@@ -21,6 +22,9 @@ namespace Lattice.Node.Standby;
 /// </summary>
 public sealed class StandbyNode : IAsyncDisposable
 {
+    // A source that hangs must not keep the node from its status and its orders. The requests go on meanwhile.
+    private static readonly TimeSpan LongestRenewal = TimeSpan.FromSeconds(5);
+
     private readonly NodeInfo _node;
     private readonly StandbyDevices _devices;
     private readonly StandbyLog _log;
@@ -33,6 +37,7 @@ public sealed class StandbyNode : IAsyncDisposable
     private string _tokenNames = "";
     private string? _haltCause;
     private PromotionOrder? _order;
+    private Task? _renewal;
 
     internal StandbyNode(NodeInfo node, StandbyDevices devices)
     {
@@ -149,6 +154,7 @@ public sealed class StandbyNode : IAsyncDisposable
         finally
         {
             await ended.CancelAsync();
+            await (_renewal ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _readiness.StopAsync();
             target?.Dispose();
         }
@@ -207,24 +213,36 @@ public sealed class StandbyNode : IAsyncDisposable
         try
         {
             source = connect();
-            await source.RenewAsync(_haltCause is null && (_replica.IsUnsettled || _readiness.Primary.IsOverdue));
+            _renewal ??= RenewAsync(source, isPromoting: order is not null, stopping);
+            await _renewal.WaitAtMostAsync(LongestRenewal, _devices.Time, stopping);
+            stopping.ThrowIfCancellationRequested();
+            if (!_renewal.IsCompleted)
+            {
+                return (source, $"Node {_node.Node} gets no answer from {Policy.Source.Address}.");
+            }
+
+            (Task ended, _renewal) = (_renewal, null);
+            await ended;
+            return (source, null);
         }
         catch (Exception e) when (!stopping.IsCancellationRequested)
         {
             // Whatever the target's SDK throws, the node goes on.
             return (source, $"Node {_node.Node} cannot read {Policy.Source.Address}: {e.Message}");
         }
+    }
 
+    private async Task RenewAsync(SourceWatch source, bool isPromoting, CancellationToken stopping)
+    {
+        await source.RenewAsync(_haltCause is null && (_replica.IsUnsettled || _readiness.Primary.IsOverdue));
         try
         {
-            await _readiness.Primary.StepAsync(source, isPromoting: order is not null);
+            await _readiness.Primary.StepAsync(source, isPromoting);
         }
         catch (Exception) when (!stopping.IsCancellationRequested)
         {
             // The node says that it has no answer, and its test of the source has the cause. The replay needs only to read.
         }
-
-        return (source, null);
     }
 
     /// <summary>An order is void once another header has the number of its seal.</summary>

@@ -160,5 +160,4 @@ public sealed class LostWritesTests(LatticeFixture shared) : IDisposable
         Assert.True(await table.InsertRowAsync(Entry(silo), (await table.ReadAllAsync()).Version.Next()));
         return table;
     }
-
-    }
+}

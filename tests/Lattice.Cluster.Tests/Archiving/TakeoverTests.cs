@@ -38,7 +38,8 @@ public sealed class TakeoverTests
         Assert.Equal([switched.Id, Promoted.Id], switchedBack.Kept);
         Assert.Empty(Recover(switchedBack, 3, isRestore: false).Kept);
 
-        static History Switch(History parent, int seed) => parent.Promote([], [], [], isComplete: true, nowMs: 0, who: null, new Random(seed));
+        static History Switch(History parent, int seed) =>
+            parent.Promote([], [], [], isComplete: true, nowMs: 0, who: null, new Random(seed));
     }
 
     private static History Recover(History parent, ulong id, bool isRestore) =>
