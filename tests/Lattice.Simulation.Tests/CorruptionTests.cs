@@ -19,6 +19,7 @@ namespace Lattice.Simulation.Tests;
 public sealed class CorruptionTests(ITestOutputHelper output)
 {
     [Fact]
+    [Full(Part.Simulator)]
     public void Corruptions_in_a_few_seeds_are_detected_before_they_do_harm() =>
         Assert.Contains(CorruptionSummary.Of(Run(first: 501, count: 10)), c => c.Noticed > 0);
 

@@ -64,6 +64,7 @@ public sealed class ExplorationTests : IDisposable
     }
 
     [Fact]
+    [Full(Part.Simulator)]
     public async Task A_seed_that_exceeds_its_processor_time_is_ended_and_fails()
     {
         var batch = new SeedBatch(Mode.Scale with { Arguments = ["--scale", "60"] }, [1]) { LongestSeed = TimeSpan.FromSeconds(5) };

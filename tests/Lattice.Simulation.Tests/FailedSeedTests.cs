@@ -15,7 +15,6 @@ public sealed class FailedSeedTests
     [Theory]
     [MemberData(nameof(Modes))]
     [Full(Part.Simulator)]
-    [Promise]
     public async Task Every_seed_that_has_ever_failed_passes(string mode)
     {
         FailedSeed[] seeds = [.. Listed.Where(failed => failed.Mode.Name == mode)];

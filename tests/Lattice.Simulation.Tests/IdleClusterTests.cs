@@ -24,6 +24,7 @@ public sealed class IdleClusterTests
     [InlineData(5)]
     [InlineData(8)]
     [InlineData(10)]
+    [Full(Part.Simulator)]
     public void The_leader_of_a_nearly_idle_cluster_stays_leader(int electionTicks) =>
         KeepsItsOffice(electionTicks, static (cluster, clock, leader, random) =>
         {

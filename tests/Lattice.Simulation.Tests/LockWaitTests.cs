@@ -75,6 +75,7 @@ public sealed class LockWaitTests
     [InlineData(2U, 48)]
     [InlineData(2U, 24)]
     [InlineData(2U, 0)]
+    [Full(Part.Simulator)]
     public void A_transaction_over_49_keys_completes_while_small_ones_lock_them(uint totalGroup, int keysBesideTotal) =>
         _s.Run(async () =>
         {

@@ -71,6 +71,7 @@ public sealed class SimulatedClusterTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [Full(Part.Simulator)]
     public void A_seed_always_gives_the_same_run(int seed)
     {
         RunReport first = Run((ulong)seed, null);

@@ -100,7 +100,6 @@ public sealed class WholeNodeTests
 
     [Fact]
     [Full(Part.Simulator)]
-    [Promise]
     public async Task No_write_is_lost_without_a_copy_when_abandoned_nodes_return()
     {
         string output = await PassAsync(SeedBatch.OfRange(Mode.Disasters, first: 1, count: 16));

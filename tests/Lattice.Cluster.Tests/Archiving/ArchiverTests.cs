@@ -11,6 +11,7 @@ namespace Lattice.Cluster.Tests.Archiving;
 public sealed class ArchiverTests
 {
     [Fact]
+    [Full(Part.Archive)]
     public async Task Moments_are_restored_over_a_change_of_the_key_an_absent_target_and_a_restore()
     {
         await using ArchivedNodes nodes = await StartAsync();

@@ -136,6 +136,7 @@ public sealed class OperationTests
     }
 
     [Fact]
+    [Full(Part.Scaling)]
     public async Task Cancelled_operations_leave_a_node_in_all_groups_or_in_none()
     {
         await using var cluster = new InProcessCluster();

@@ -78,6 +78,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    [Full(Part.Scaling)]
     public async Task A_large_group_is_split_automatically_and_frees_the_space_of_the_moved_records()
     {
         await using var cluster = new InProcessCluster(nodes: 1) { Configure = c => c with { Shards = 1, SplitBytes = 16 << 20 } };

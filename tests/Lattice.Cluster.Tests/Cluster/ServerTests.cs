@@ -52,6 +52,7 @@ public sealed class ServerTests
     }
 
     [Fact]
+    [Full(Part.Commands)]
     public async Task A_late_startup_failure_leaves_no_port_open()
     {
         await using var cluster = new InProcessCluster(nodes: 1);

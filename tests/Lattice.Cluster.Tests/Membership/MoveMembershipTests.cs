@@ -27,6 +27,7 @@ public sealed class MoveMembershipTests
     }
 
     [Fact]
+    [Full(Part.Membership)]
     public async Task After_a_move_nodes_can_be_restarted_one_by_one_without_the_database()
     {
         await using var cluster = new InProcessCluster(database: InProcessCluster.Sqlite);

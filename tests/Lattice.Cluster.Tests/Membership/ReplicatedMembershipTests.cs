@@ -87,6 +87,7 @@ public sealed class ReplicatedMembershipTests
     }
 
     [Fact]
+    [Full(Part.Membership)]
     public async Task A_nonmember_is_a_silo_and_stays_one_after_it_is_added_and_removed()
     {
         await using var cluster = new InProcessCluster();

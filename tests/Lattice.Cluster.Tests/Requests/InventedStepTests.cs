@@ -81,6 +81,7 @@ public sealed class InventedStepTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Full(Part.Archive)]
     public async Task A_step_whose_cause_has_the_time_of_a_wrong_clock_is_not_taken_for_an_invented_one(uint groupAhead)
     {
         const ulong MinuteMs = 60_000;
@@ -105,6 +106,7 @@ public sealed class InventedStepTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [Full(Part.Archive)]
     public async Task A_step_that_waits_for_one_behind_an_invented_one_is_not_taken_for_invented_under_a_wrong_clock(
         bool hasTwoPhases,
         bool locksAfterwards

@@ -36,6 +36,7 @@ public sealed class RandomStateTests : IDisposable
     [InlineData("Orleans' JSON")]
     [InlineData("System.Text.Json")]
     [InlineData("binary")]
+    [Full(Part.Applications)]
     public void With_another_serializer_a_state_is_rejected_unless_it_comes_back(string name)
     {
         IGrainStorageSerializer chosen = name switch
