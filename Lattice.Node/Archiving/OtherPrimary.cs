@@ -115,7 +115,7 @@ internal sealed partial class OtherPrimary(
 
     private async Task NoteGrowthAsync(SourceSurvey survey)
     {
-        if (survey.Current is not { } current || !IsOfOtherSite(current))
+        if (survey is not { Current: { } current, Seal: null } || !IsOfOtherSite(current))
         {
             (_end, _grownAt) = (null, null);
             return;

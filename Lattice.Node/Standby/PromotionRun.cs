@@ -135,9 +135,11 @@ internal sealed class PromotionRun(
 
     private void NoteProgressOf(Member[] awaited)
     {
+        // A node that only keeps up with the primary gets no closer to what it is awaited for.
+        long goal = ((_view.HasRequested ? _view.Source?.End : _view.Source?.FirstEnd)?.Number ?? 0) + 1;
         (Member, long)[] positions =
         [
-            .. _view.Nodes.Where(node => awaited.Contains(node.Self)).Select(node => (node.Self, node.NextSegment)),
+            .. _view.Nodes.Where(node => awaited.Contains(node.Self)).Select(node => (node.Self, Math.Min(node.NextSegment, goal))),
         ];
         if (awaited is [] || !_reached.IsSupersetOf(positions))
         {

@@ -64,6 +64,23 @@ public sealed class WaysOutTests
     }
 
     [Fact]
+    public async Task A_standby_whose_nodes_do_not_reach_each_other_is_refused_while_the_primary_goes_on()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 3);
+        sites.East.Set(1, sites.East.AddressOf(3), $"127.0.0.1:{Ports.Free()}");
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        await using LatticeClient client = await sites.West.ConnectToOnlyAsync(1, Deadline);
+        var load = new TransferLoad(client, writers: 1);
+
+        ProcessResult refused = sites.East.Run("admin", "promote", "--yes");
+
+        await load.StopAsync();
+        Assert.Matches("Node 1 does not reach node 3.*Nothing was promoted", refused.Errors);
+        Assert.DoesNotContain("The cluster pauses", sites.West[1].Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_primary_that_was_frozen_during_the_promotion_acknowledges_nothing()
     {
         using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);

@@ -1,5 +1,4 @@
 using Lattice.Node.Operations;
-using Lattice.Node.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.NodeSimulation.Nodes;
@@ -50,14 +49,8 @@ internal sealed class SimulatedAdminGrain(Silos silos, SimulatedNode self) : IOp
 }
 
 /// <summary>The admin grain on one node, with its journal in the system group.</summary>
-internal sealed class AdminActivation(
-    IServiceProvider services,
-    OperationCatalog catalog,
-    RunningOperations running,
-    TimeProvider time,
-    ILogger<AdminActivation> logger
-)
+internal sealed class AdminActivation(IServiceProvider services, ILogger<AdminActivation> logger)
 {
     public OperationManager Manager { get; } =
-        new(catalog.Find, RecordStorage.Open<JournalContent>(services, "operations"), running, time, logger);
+        OperationManager.Create(services, RecordStorage.Open<JournalContent>(services, "operations"), logger);
 }

@@ -38,8 +38,9 @@ internal sealed class RunLog(SimulatedCluster cluster, Machine machine) : ILogge
 
         // A corruption may hit the record of the tokens, which the node can read before a check stops it.
         bool isOfCorruption = eventId.Name == "LogNotRead" && machine.Corruption is not null;
-        bool isOfDamage = eventId.Name == "Halts" && machine.HasDamagedStandby;
-        bool isExpected = JudgedEvents.Contains(eventId.Name) || isDiskFault || isOfCorruption || isOfDamage || machine.Power.Off;
+        bool isOfStandby =
+            (eventId.Name == "Halts" && machine.HasDamagedStandby) || (eventId.Name == "LogSecondPrimary" && machine.MayHaveSecondPrimary);
+        bool isExpected = JudgedEvents.Contains(eventId.Name) || isDiskFault || isOfCorruption || isOfStandby || machine.Power.Off;
         if (logLevel >= LogLevel.Error && !isExpected && !IsAboutBadNode(formatter(state, exception)))
         {
             cluster.Fail($"Node {machine.Id} logs an error: {formatter(state, exception)}", exception);

@@ -228,6 +228,7 @@ internal sealed class StandbyRun
 
         Cluster.Coverage.Count("standby: promotions that lost", seals.Length - 1);
         _primary = candidates[winner];
+        _primary.Cluster.Machines.ToList().ForEach(machine => machine.MayHaveSecondPrimary = occasion == Occasion.LostSource);
         return (commands[winner], seals[winner]!);
     }
 

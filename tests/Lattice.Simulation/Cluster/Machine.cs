@@ -87,6 +87,9 @@ internal sealed class Machine
     /// <summary>Whether a row of the state that it has as a standby was damaged.</summary>
     public bool HasDamagedStandby { get; set; }
 
+    /// <summary>Whether its site was promoted without the source, so that the former primary may serve until the seal follows.</summary>
+    public bool MayHaveSecondPrimary { get; set; }
+
     /// <summary>Feature levels of the installed binary, if that is an earlier version.</summary>
     public LevelRange? FormerVersion { get; set; }
 
