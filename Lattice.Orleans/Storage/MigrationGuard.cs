@@ -31,9 +31,13 @@ internal sealed class MigrationGuard(IServiceProvider services) : IConfigureGrai
         [NotNullWhen(true)] out IConfigureGrainContext? configurator
     )
     {
-        Type[] states = services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grainType, out Type? grain)
-            ? [.. StateKind.StatesOf(grain).Where(state => IsOfLattice(state.Storage)).Select(state => state.Type)]
-            : [];
+        // A stateless worker never moves, and its context takes no components.
+        bool canMove =
+            properties.Properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy) != "StatelessWorkerPlacement";
+        Type[] states =
+            canMove && services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grainType, out Type? grain)
+                ? [.. StateKind.StatesOf(grain).Where(state => IsOfLattice(state.Storage)).Select(state => state.Type)]
+                : [];
         configurator = states is [] ? null : new Configurator(new Lazy<string>(() => HashOfClasses(states)));
         return configurator is not null;
     }
