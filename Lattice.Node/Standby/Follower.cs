@@ -10,15 +10,19 @@ namespace Lattice.Node.Standby;
 /// <summary>Replays the segments of one timeline on the state in the data directory.</summary>
 internal sealed class Follower : IDisposable
 {
+    // The request goes on afterwards. A source that hangs must not keep the node from its orders.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+
     private readonly StandbyDirectory _directory;
+    private readonly TimeProvider _time;
     private readonly TimeMargin _margin = new();
     private Task<Segment?>? _fetching;
     private ulong _completeMs;
 
     /// <param name="state">The state that the directory names. The follower owns it.</param>
-    public Follower(StandbyDirectory directory, FollowedState state)
+    public Follower(StandbyDirectory directory, FollowedState state, TimeProvider time)
     {
-        (_directory, State) = (directory, state);
+        (_directory, State, _time) = (directory, state, time);
         (NextSegment, UntilMs, MatchedMs) = directory.File.Checkpoint;
         _completeMs = UntilMs;
         state.Writing = NoteMembership;
@@ -39,6 +43,9 @@ internal sealed class Follower : IDisposable
 
     /// <summary>Whether the last attempt has found no next segment.</summary>
     public bool IsAtEnd { get; private set; }
+
+    /// <summary>Whether the last attempt has ended before the source has answered.</summary>
+    public bool LacksAnswer { get; private set; }
 
     /// <summary>Null below the feature level of histories.</summary>
     public History? History => Loaded.Timeline.History ?? State.RecordedHistory;
@@ -93,12 +100,31 @@ internal sealed class Follower : IDisposable
     /// <summary>A segment that has to wait is kept. One that was missing while the last one was replayed may exist now.</summary>
     private async Task<Segment?> FetchAsync(Timeline timeline)
     {
-        (Task<Segment?>? begun, _fetching) = (_fetching, null);
-        Segment? segment = (begun is null ? null : await begun) ?? await timeline.FindAsync(NextSegment);
+        LacksAnswer = false;
+        Segment? segment = _fetching is null ? null : await AwaitAnswerAsync(_fetching);
+        if (segment is null && !LacksAnswer)
+        {
+            segment = await AwaitAnswerAsync(timeline.FindAsync(NextSegment));
+        }
+
+        if (LacksAnswer)
+        {
+            return null;
+        }
+
         _fetching = Task.FromResult(segment);
         IsAtEnd = segment is null;
         Closing = segment?.Marks.HasFlag(SegmentMarks.Closed) == true ? segment : null;
         return segment;
+    }
+
+    private async Task<Segment?> AwaitAnswerAsync(Task<Segment?> request)
+    {
+        TaskWaits.Observe(request);
+        await request.WaitAtMostAsync(LongestWait, _time);
+        LacksAnswer = !request.IsCompleted;
+        _fetching = LacksAnswer ? request : null;
+        return LacksAnswer ? null : await request;
     }
 
     private void Replay(Segment segment, ulong reachedMs, ulong untilMs)

@@ -1,5 +1,4 @@
 using Lattice.Archive.Format;
-using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
@@ -12,7 +11,6 @@ using Lattice.Node.Hosting;
 using Lattice.Node.Settings;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
-using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Standby;
 
@@ -22,9 +20,6 @@ namespace Lattice.Node.Standby;
 /// </summary>
 public sealed class StandbyNode : IAsyncDisposable
 {
-    // A source that hangs must not keep the node from its status and its orders. The requests go on meanwhile.
-    private static readonly TimeSpan LongestRenewal = TimeSpan.FromSeconds(5);
-
     private readonly NodeInfo _node;
     private readonly StandbyDevices _devices;
     private readonly StandbyLog _log;
@@ -37,7 +32,6 @@ public sealed class StandbyNode : IAsyncDisposable
     private string _tokenNames = "";
     private string? _haltCause;
     private PromotionOrder? _order;
-    private Task? _renewal;
 
     internal StandbyNode(NodeInfo node, StandbyDevices devices)
     {
@@ -125,22 +119,12 @@ public sealed class StandbyNode : IAsyncDisposable
 
     private async Task<Next> FollowAsync(CancellationToken stopping)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        IArchiveTarget? target = null;
-        SourceWatch? source = null;
+        await using var link = new SourceLink(_node, _readiness.Primary, _devices.Time, stopping);
         try
         {
             while (true)
             {
-                Next next = await TryStepAsync(
-                    () =>
-                    {
-                        target ??= Policy.Source.OpenTarget();
-                        var root = new ArchiveRoot(new ObjectStore(target, _devices.Time, ended.Token), Policy.Source.LoadKeys);
-                        return source ??= new SourceWatch(root, Policy, _devices.Time);
-                    },
-                    stopping
-                );
+                Next next = await TryStepAsync(link);
                 if (next is Next.TakeOver or Next.Join)
                 {
                     return next;
@@ -153,18 +137,15 @@ public sealed class StandbyNode : IAsyncDisposable
         }
         finally
         {
-            await ended.CancelAsync();
-            await (_renewal ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _readiness.StopAsync();
-            target?.Dispose();
         }
     }
 
-    private async Task<Next> TryStepAsync(Func<SourceWatch> connect, CancellationToken stopping)
+    private async Task<Next> TryStepAsync(SourceLink link)
     {
         // The order first: the replay has to see all that was in the source when it was given.
         PromotionOrder? received = _orders.Find(_directory.File.Self);
-        (SourceWatch? source, string? failure) = await TryRenewAsync(connect, received, stopping);
+        (SourceWatch? source, string? failure) = await TryRenewAsync(link, received);
         bool lacksSource = failure is not null || source!.Survey is { Current: null, Seal: null };
         Next next = Next.Pause;
         try
@@ -197,52 +178,16 @@ public sealed class StandbyNode : IAsyncDisposable
         return next;
     }
 
-    private async Task<(SourceWatch? Source, string? Failure)> TryRenewAsync(
-        Func<SourceWatch> connect,
-        PromotionOrder? order,
-        CancellationToken stopping
-    )
+    private async Task<(SourceWatch? Source, string? Failure)> TryRenewAsync(SourceLink link, PromotionOrder? order)
     {
-        // A lost source may take long for each request.
         if (order?.Seal == PromotionOrder.NoSource)
         {
             return (null, $"Node {_node.Node} is being promoted without {Policy.Source.Address}.");
         }
 
-        SourceWatch? source = null;
-        try
-        {
-            source = connect();
-            _renewal ??= RenewAsync(source, isPromoting: order is not null, stopping);
-            await _renewal.WaitAtMostAsync(LongestRenewal, _devices.Time, stopping);
-            stopping.ThrowIfCancellationRequested();
-            if (!_renewal.IsCompleted)
-            {
-                return (source, $"Node {_node.Node} gets no answer from {Policy.Source.Address}.");
-            }
-
-            (Task ended, _renewal) = (_renewal, null);
-            await ended;
-            return (source, null);
-        }
-        catch (Exception e) when (!stopping.IsCancellationRequested)
-        {
-            // Whatever the target's SDK throws, the node goes on.
-            return (source, $"Node {_node.Node} cannot read {Policy.Source.Address}: {e.Message}");
-        }
-    }
-
-    private async Task RenewAsync(SourceWatch source, bool isPromoting, CancellationToken stopping)
-    {
-        await source.RenewAsync(_haltCause is null && (_replica.IsUnsettled || _readiness.Primary.IsOverdue));
-        try
-        {
-            await _readiness.Primary.StepAsync(source, isPromoting);
-        }
-        catch (Exception) when (!stopping.IsCancellationRequested)
-        {
-            // The node says that it has no answer, and its test of the source has the cause. The replay needs only to read.
-        }
+        bool isUnsettled = _haltCause is null && (_replica.IsUnsettled || _readiness.Primary.IsOverdue);
+        string? failure = await link.TryRenewAsync(isUnsettled, isPromoting: order is not null);
+        return (link.Watch, failure);
     }
 
     /// <summary>An order is void once another header has the number of its seal.</summary>

@@ -50,7 +50,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     {
         if (Follower is null && directory.File.State is not null)
         {
-            Follower = new Follower(directory, directory.OpenState());
+            Follower = new Follower(directory, directory.OpenState(), devices.Time);
         }
     }
 
@@ -162,6 +162,11 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
                 }
             }
 
+            if (Follower.LacksAnswer)
+            {
+                return true;
+            }
+
             bool isMissing = Follower.IsAtEnd && timeline == source.Survey.Current && source.LastSegment >= Follower.NextSegment;
             _break = isMissing ? $"Segment {Follower.NextSegment} of timeline {timeline.Number} is missing." : null;
 
@@ -243,7 +248,8 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
             throw;
         }
 
-        (Follower, IsCurrent, _break, _advancedAt) = (new Follower(directory, loaded.State), true, null, devices.Time.GetTimestamp());
+        Follower = new Follower(directory, loaded.State, devices.Time);
+        (IsCurrent, _break, _advancedAt) = (true, null, devices.Time.GetTimestamp());
         _scrub.NoteLoaded();
         log.HasLoaded(Moment.Text(loaded.Description.ReachedMs));
         devices.Disk.Directories.Delete(directory.Download);

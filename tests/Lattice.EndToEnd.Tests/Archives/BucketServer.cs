@@ -127,8 +127,12 @@ internal sealed class BucketServer : IDisposable
 
     public void Start() => _process = new LongProcess(_start);
 
+    /// <summary>From now on, it accepts connections and answers nothing.</summary>
+    public void Pause() => Signal("-STOP");
+
     public void Stop()
     {
+        Signal("-CONT");
         _process?.Dispose();
         _process = null;
     }
@@ -137,5 +141,13 @@ internal sealed class BucketServer : IDisposable
     {
         Stop();
         _folder.Dispose();
+    }
+
+    private void Signal(string signal)
+    {
+        if (_process is not null)
+        {
+            ProcessResult.OfTool("kill", signal, $"{_process.Id}");
+        }
     }
 }

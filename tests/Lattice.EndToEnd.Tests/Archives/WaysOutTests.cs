@@ -64,6 +64,24 @@ public sealed class WaysOutTests
     }
 
     [Fact]
+    public void A_standby_is_promoted_although_its_source_never_answers()
+    {
+        using var bucket = new BucketServer("s3");
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1, targets: bucket.Target, prepare: site =>
+            bucket.Variables.ToList().ForEach(variable => site.Variables[variable.Key] = variable.Value)
+        );
+        sites.East.StartAll();
+        sites.West.Succeed("put", "kept", "by the standby");
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+        bucket.Pause();
+
+        Assert.Contains("Promoted", sites.East.Run("admin", "promote", "--yes").Output, StringComparison.Ordinal);
+
+        Assert.Equal("kept\tby the standby\n", sites.East.Succeed("scan", "kept"));
+    }
+
+    [Fact]
     public async Task A_standby_whose_nodes_do_not_reach_each_other_is_refused_while_the_primary_goes_on()
     {
         using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 3);
