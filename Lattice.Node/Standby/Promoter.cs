@@ -50,7 +50,7 @@ public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, 
     private static IEnumerable<StandbyStatus> StandbysAmong(SiteAnswer[] answers) =>
         answers.Select(answer => answer.Standby).OfType<StandbyStatus>();
 
-    /// <summary>The survey is null if the source is lost: neither the command nor a node has found it for some time.</summary>
+    /// <summary>The survey is null if the source is lost, or no longer matters because the site serves.</summary>
     private async Task<(SourceSurvey?, SiteAnswer[])> FindSourceAsync(CancellationToken cancellation)
     {
         Task<SourceSurvey>? looking = null;
@@ -75,7 +75,8 @@ public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, 
             bool hasWaited = time.GetElapsedTime(began) >= options.Patience;
             bool hasState = Array.Exists(nodes, node => node.IsPromotable);
             bool isLostForNodes = hasState && Array.TrueForAll(nodes, node => node.LacksSource);
-            if (hasWaited && isLostForNodes)
+            bool serves = Array.Exists(answers, answer => answer.Histories is not []);
+            if ((hasWaited && isLostForNodes) || (serves && (hasWaited || looking.IsCompleted)))
             {
                 return (null, answers);
             }

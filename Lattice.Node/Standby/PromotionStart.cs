@@ -12,7 +12,10 @@ internal static class PromotionStart
     {
         if (Array.Find(answers, answer => answer.Histories.Length > 0) is { } serving)
         {
-            throw Refused($"Node {serving.Node} is no standby: it belongs to a running cluster. Run the command on the standby's site.");
+            throw new PromotionException(
+                $"Node {serving.Node} is no standby: it belongs to a running cluster. If a promotion was interrupted here, it has "
+                    + "succeeded, and 'lattice admin audit' shows it. Otherwise run the command on the standby's site. Nothing was done."
+            );
         }
 
         StandbyStatus[] usable = [.. answers.Select(answer => answer.Standby).OfType<StandbyStatus>().Where(node => node.IsPromotable)];

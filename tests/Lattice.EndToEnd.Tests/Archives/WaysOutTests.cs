@@ -55,6 +55,7 @@ public sealed class WaysOutTests
         sites.East.Succeed("admin", "promote", "--yes", "--timeout", "1");
 
         Assert.Equal("kept\tby the standby\n", sites.East.Succeed("scan", "kept"));
+        Assert.Contains("it has succeeded", sites.East.Run("admin", "promote", "--yes").Errors, StringComparison.Ordinal);
 
         Directory.Move(sites.TargetOf("lost"), sites.TargetOf("west"));
         NodeProcess returned = sites.West.Start(1);

@@ -11,6 +11,7 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private OtherProcess _process = null!;
+    private TimelineHeader? _agreedWithoutSource;
 
     /// <summary>The moment to promote; null: the latest one.</summary>
     public ulong? AtMs { get; set; }
@@ -56,6 +57,11 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
                 return await running;
             }
 
+            if (_agreedWithoutSource is not null && failure?.Contains("it has succeeded", StringComparison.Ordinal) == true)
+            {
+                return _agreedWithoutSource;
+            }
+
             if (failure is not null && !MayFail)
             {
                 throw new SimulationFailure($"The promotion has failed: {failure}");
@@ -80,7 +86,11 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
         }
     }
 
-    public Task<SiteAnswer[]> AskNodesAsync(PromotionOrder? order, CancellationToken cancellation) => Task.FromResult(site.Ask(order));
+    public Task<SiteAnswer[]> AskNodesAsync(PromotionOrder? order, CancellationToken cancellation)
+    {
+        _agreedWithoutSource = order?.Kind == OrderKind.TakeOver ? order.Header : _agreedWithoutSource;
+        return Task.FromResult(site.Ask(order));
+    }
 
     public void Tell(string progress) => site.Cluster.Trace.Line(0, $"PROMOTE on site {site.Name}: {progress}");
 

@@ -1,4 +1,5 @@
 using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
 using Lattice.NodeSimulation.Archives;
 using Lattice.NodeSimulation.Operators;
 using Lattice.Simulation;
@@ -247,6 +248,11 @@ internal sealed class StandbyRun
         former.IsCutOff = false;
         former.Start();
         Wait(3);
+        if (occasion == Occasion.LostSource)
+        {
+            Cluster.Await("the seal in the source that has returned", () => AwaitSealAsync(former));
+        }
+
         Machine[] removed =
         [
             .. former.Silos.Running.Where(node => node.Host.History.Report() is { HasVote: false }).Select(node => node.Process.Machine),
@@ -257,6 +263,15 @@ internal sealed class StandbyRun
         returnedAt ??= Cluster.Clock.Now;
         Cluster.Await("the former primary as a standby", () => UntilAsync(() => IsFollowing(former)));
         return returnedAt;
+    }
+
+    private async Task AwaitSealAsync(Region former)
+    {
+        var root = new ArchiveRoot(new ObjectStore(former.Target.Connect(process: null), Cluster.Clock, default), () => former.Keys);
+        while ((await SourceSurvey.TakeAsync(root)).Seal is null)
+        {
+            await Cluster.DelayAsync(500);
+        }
     }
 
     private async Task CheckAsync(Region former, PromoteCommand command, TimelineHeader seal, long? returnedAt)
