@@ -151,7 +151,7 @@ internal sealed class StandbyRun
         calm.Cancel();
         Cluster.Await("the end of the faults", () => disturbing);
         AwaitHealthyPrimary();
-        long? returnedAt = Return(former, occasion);
+        long? returnedAt = Return(former, occasion, seal);
         quiet.Cancel();
         Cluster.Await("the last writes", () => writing);
         Cluster.Await("the check", () => CheckAsync(former, command, seal, returnedAt));
@@ -242,7 +242,7 @@ internal sealed class StandbyRun
     }
 
     /// <summary>Lets the former primary become a standby. Returns the time from which it must not acknowledge a write.</summary>
-    private long? Return(Region former, Occasion occasion)
+    private long? Return(Region former, Occasion occasion, TimelineHeader seal)
     {
         long? returnedAt = occasion == Occasion.Disaster ? Cluster.Clock.Now : null;
         former.IsCutOff = false;
@@ -250,7 +250,7 @@ internal sealed class StandbyRun
         Wait(3);
         if (occasion == Occasion.LostSource)
         {
-            Cluster.Await("the seal in the source that has returned", () => AwaitSealAsync(former));
+            Cluster.Await("the new history in the source that has returned", () => AwaitHistoryAsync(former, seal.History!.Id));
         }
 
         Machine[] removed =
@@ -265,10 +265,11 @@ internal sealed class StandbyRun
         return returnedAt;
     }
 
-    private async Task AwaitSealAsync(Region former)
+    /// <summary>The new primary writes a seal there, or its timeline if the sites share the bucket.</summary>
+    private async Task AwaitHistoryAsync(Region former, ulong history)
     {
         var root = new ArchiveRoot(new ObjectStore(former.Target.Connect(process: null), Cluster.Clock, default), () => former.Keys);
-        while ((await SourceSurvey.TakeAsync(root)).Seal is null)
+        while (!(await root.ListAsync(damaged: static _ => { })).Exists(timeline => timeline.Header.History?.Id == history))
         {
             await Cluster.DelayAsync(500);
         }
