@@ -46,8 +46,9 @@ public static class TimelineSelection
     }
 
     /// <summary>Returns the end of the archive. Never falls back on an earlier moment or timeline, but names it.</summary>
+    /// <param name="ignoresSeal">Whether the cluster that has taken over is lost.</param>
     /// <exception cref="ArchiveException">The end cannot be restored, or several timelines are <see cref="Current"/>.</exception>
-    public static (Timeline Timeline, ulong AtMs) Latest(IReadOnlyList<TimelineRange> ranges)
+    public static (Timeline Timeline, ulong AtMs) Latest(IReadOnlyList<TimelineRange> ranges, bool ignoresSeal = false)
     {
         TimelineRange[] current = Current(ranges);
         if (current is not [var only])
@@ -65,13 +66,14 @@ public static class TimelineSelection
         }
 
         if (
-            ranges.LastOrDefault(other => other.Timeline.Number > only.Timeline.Number && other.Timeline.Header.Promotion is not null) is
-            { } seal
+            !ignoresSeal
+            && ranges.LastOrDefault(other => other.Timeline.Number > only.Timeline.Number && other.Timeline.Header.Promotion is not null)
+                is { } seal
         )
         {
             TimelineHeader header = seal.Timeline.Header;
             throw new ArchiveException(
-                $"This archive lacks the latest writes, because a standby was promoted at {Moment.Text(header.BeganMs)}. "
+                $"This archive may lack the latest writes, because a standby was promoted at {Moment.Text(header.BeganMs)}. "
                     + $"{header.Promotion!.DescribeTarget()} To restore this one anyway, give a time that 'lattice archive list' shows."
             );
         }

@@ -81,8 +81,9 @@ internal sealed class OpenArchive : IDisposable
     public async Task<List<TimelineRange>> ListAllAsync() => _all ??= await TimelineRange.OfAllAsync(await Root.ListAsync(Warn));
 
     /// <param name="atMs">A time, or <see cref="TimeArgument.Latest"/>.</param>
+    /// <param name="ignoresSeal">Whether a cluster that has taken over is lost, so that this archive has the latest writes.</param>
     /// <exception cref="ArchiveException">No timeline has it, or the choice is not certain.</exception>
-    public async Task<ArchivedMoment> FindAsync(ulong atMs)
+    public async Task<ArchivedMoment> FindAsync(ulong atMs, bool ignoresSeal = false)
     {
         List<TimelineRange> ranges = await ListAsync();
         if (HasWarned && OnlyTimeline is null)
@@ -91,7 +92,9 @@ internal sealed class OpenArchive : IDisposable
         }
 
         (Timeline timeline, ulong foundMs) =
-            atMs == TimeArgument.Latest ? TimelineSelection.Latest(ranges) : (await TimelineSelection.AtAsync(ranges, atMs), atMs);
+            atMs == TimeArgument.Latest
+                ? TimelineSelection.Latest(ranges, ignoresSeal)
+                : (await TimelineSelection.AtAsync(ranges, atMs), atMs);
         return new ArchivedMoment(timeline, foundMs);
     }
 

@@ -52,7 +52,7 @@ internal static class SiteQuery
         }
         catch (StandbyReplyException reply)
         {
-            string needed = order is null ? "Its status needs a token with a role" : "A promotion needs a token with the role admin";
+            string needed = order is null ? "Use a token with a role" : "A promotion needs a token with the role admin";
             StandbyStatus status = StandbyStatus.TryDecode(reply.Status.Span)
                 ?? throw new CommandFailedException(
                     ExitCodes.NotPermitted,

@@ -95,7 +95,7 @@ internal static class RestoreCommand
                 lifeCycle.RequireReplaceable();
                 string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
                 using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
-                ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
+                ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value, options.ReplacesPromoted);
                 TimelineHeader header = moment.Timeline.Header;
                 lifeCycle.RequireFit((header.ClusterName, header.ClusterId), source.Address, options);
                 options = await otherSite.CheckAsync(options, source.Address);

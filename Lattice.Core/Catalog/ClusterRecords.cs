@@ -1,6 +1,7 @@
 using System.Text;
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Catalog;
 
@@ -20,6 +21,7 @@ internal sealed class ClusterRecords
     private Configuration _members = Configuration.Empty;
     private ulong _catalogRevision;
     private ulong _pausedHistory;
+    private ulong _pauseRevision;
     private TaskCompletionSource _catalogChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Groups and shard map.</summary>
@@ -52,6 +54,9 @@ internal sealed class ClusterRecords
     /// <inheritdoc cref="SystemRecordIndex.PausedHistory"/>
     public ulong PausedHistory => Volatile.Read(ref _pausedHistory);
 
+    /// <summary>The revision of that record. It tells one pause from the next.</summary>
+    public ulong PauseRevision => Volatile.Read(ref _pauseRevision);
+
     /// <summary>Reads the records again if the system group has applied entries.</summary>
     /// <returns>A new catalog; null: unchanged.</returns>
     public SystemCatalog? Read(StateMachine state)
@@ -63,6 +68,7 @@ internal sealed class ClusterRecords
         Volatile.Write(ref _registry, SystemRecord.Read(state, NodeRegistry.Key, static v => NodeRegistry.Decode(v)) ?? NodeRegistry.Empty);
         Volatile.Write(ref _level, SystemRecord.Read(state, ClusterLevel.Key, static v => ClusterLevel.Decode(v)) ?? ClusterLevel.Unset);
         Volatile.Write(ref _members, state.Configuration);
+        Volatile.Write(ref _pauseRevision, state.Records.ReadToWrite(SystemKeys.Pause).Revision);
         Volatile.Write(ref _pausedHistory, state.SystemRecords.PausedHistory);
         _tokens.Renew(state);
         _protections.Renew(state);

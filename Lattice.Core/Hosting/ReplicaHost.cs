@@ -86,6 +86,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Whether the cluster pauses for the promotion of a standby, as applied here.</summary>
     public bool IsPaused => Core.Records.PausedHistory is not 0 and var history && Core.HasHistory(history);
 
+    /// <inheritdoc cref="ClusterRecords.PauseRevision"/>
+    public ulong PauseRevision => Core.Records.PauseRevision;
+
     /// <summary>Milliseconds since 1970 by the clocks of most nodes.</summary>
     public ulong CalendarMs => Core.CalendarMs(Records.Members.Voters);
 

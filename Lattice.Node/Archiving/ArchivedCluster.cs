@@ -33,6 +33,9 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
     /// <inheritdoc cref="ReplicaHost.IsPaused"/>
     public bool IsPaused => host.IsPaused;
 
+    /// <inheritdoc cref="ReplicaHost.PauseRevision"/>
+    public ulong PauseRevision => host.PauseRevision;
+
     /// <summary>False while this node's data is being replaced.</summary>
     public bool KnowsMembers => Members is not null;
 

@@ -28,6 +28,7 @@ internal sealed class Archiver(
 ) : BackgroundService
 {
     private TimelineEnd? _ended;
+    private Handover? _handover;
     private int _failedCaptures;
 
     private ArchivePolicy Policy => node.Archive!;
@@ -95,7 +96,7 @@ internal sealed class Archiver(
             check,
             new SnapshotSchedule(cluster, barrier, Policy, own.Timeline, state, snapshots)
         );
-        var handover = new Handover(cluster, Policy, own.Timeline, requests, pauses, log);
+        Handover handover = _handover = new Handover(cluster, Policy, own.Timeline, requests, pauses, log);
         Task handingOver = handover.RunAsync(ended.Token);
         try
         {
@@ -115,17 +116,23 @@ internal sealed class Archiver(
         }
     }
 
-    /// <summary>A new timeline would take the number of the seal, and so defeat a promotion that is about to succeed.</summary>
+    /// <summary>
+    /// A new timeline takes the number of the seal, and so defeats a promotion. That is right unless the closed one has all writes, which
+    /// only the node that has archived the present pause there can know.
+    /// </summary>
     private async Task RequireNoPromotionAsync(TimelineChoice choice)
     {
-        if (choice.Own is not { IsClosed: true, Timeline: var closed } || !cluster.HasHistoryOf(closed.Header))
+        if (choice.Own is not { IsClosed: true, Timeline: var closed } || _handover?.TimelineId != closed.Header.Id)
         {
             return;
         }
 
-        // A closed timeline takes no further writes, so only a pause that has lasted since its end can be confirmed.
-        bool wasPaused = choice.Own.Last.Marks.HasFlag(SegmentMarks.Paused);
-        if (await requests.AnswerAsync(closed.Header.Id, closed.OpenNotes(), () => wasPaused && cluster.IsPaused))
+        bool HasAllWrites() => _handover.Present is { IsArchived: true };
+        if (
+            HasAllWrites()
+            && cluster.HasHistoryOf(closed.Header)
+            && await requests.AnswerAsync(closed.Header.Id, closed.OpenNotes(), HasAllWrites)
+        )
         {
             throw new ArchiveException(
                 $"A standby has closed timeline {closed.Number} for its promotion. If that is given up, this cluster begins another "

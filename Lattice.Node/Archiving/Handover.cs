@@ -23,7 +23,9 @@ internal sealed class Handover(
     private volatile TaskCompletionSource? _resumption;
 
     /// <summary>The present pause of all groups; null if there is none. An operator may have ended it.</summary>
-    public Pause? Present => cluster.IsPaused ? _pause : null;
+    public Pause? Present => _pause is { } pause && pause.Revision == cluster.PauseRevision ? pause : null;
+
+    public ulong TimelineId => timeline.Header.Id;
 
     /// <summary>The writer completes it with a segment that it takes from now on; null if nothing waits for one.</summary>
     public TaskCompletionSource? Resumption => _resumption is { Task.IsCompleted: false } waiting ? waiting : null;
@@ -59,16 +61,17 @@ internal sealed class Handover(
 
     private async Task StepAsync(CancellationToken ended)
     {
-        _pause = Present;
+        // This node may not have applied its own pause yet.
+        _pause = _pause?.Revision < cluster.PauseRevision ? null : _pause;
         if (!await requests.AnswerAsync(timeline.Header.Id, _notes, () => Present is { IsArchived: true }))
         {
             await ResumeAsync(ended);
         }
         else if (_pause is null && cluster.History is { } history && await records.ReadAsync() is { } revisions)
         {
-            if (await records.PauseAsync(revisions, history.Id))
+            if (await records.PauseAsync(revisions, history.Id) is { } revision)
             {
-                _pause = new Pause();
+                _pause = new Pause(revision);
                 log.Pauses();
             }
         }
@@ -78,22 +81,25 @@ internal sealed class Handover(
     private async Task ResumeAsync(CancellationToken ended)
     {
         _pause = null;
-        if (!cluster.IsPaused || await records.ReadAsync() is not { } revisions)
+        if (!cluster.IsPaused || cluster.History is not { } history || await records.ReadAsync() is not { } revisions)
         {
             return;
         }
 
         _resumption = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await _resumption.Task.WaitAsync(ended);
-        if (await records.ResumeAsync(revisions))
+        if (await records.ResumeAsync(revisions, history.Id))
         {
             log.Resumes();
         }
     }
 
     /// <summary>One pause of all groups.</summary>
-    public sealed class Pause
+    public sealed class Pause(ulong revision)
     {
+        /// <summary>That of its record in the system group.</summary>
+        public ulong Revision => revision;
+
         /// <summary>Whether the writer has collected all entries that were committed when it began.</summary>
         public bool IsCollected { get; set; }
 

@@ -23,34 +23,34 @@ internal sealed class PauseRecords(ShardRouter router, ArchivedCluster cluster)
     }
 
     /// <summary>The system group comes first, so that every later archiver knows of the pause, and no group is added.</summary>
-    /// <returns>Whether all groups are paused.</returns>
-    public async Task<bool> PauseAsync(ulong[] revisions, ulong history)
+    /// <returns>The new revision in the system group; null unless all groups are paused.</returns>
+    public async Task<ulong?> PauseAsync(ulong[] revisions, ulong history)
     {
         byte[] value = BitConverter.GetBytes(history);
-        return await WriteAsync(0, revisions, value)
-            && await WriteToDataGroupsAsync(revisions, value)
-            && cluster.Catalog.Groups.Length + 1 == revisions.Length;
+        CommandResult? first = await PutAsync(0, revisions[0], value);
+        bool isWhole =
+            IsDone(first) && await WriteToDataGroupsAsync(revisions, value) && cluster.Catalog.Groups.Length + 1 == revisions.Length;
+        return isWhole ? first!.Revision : null;
     }
 
+    /// <summary>The system group gets another revision first, so that a pause which has ended in any group is confirmed no more.</summary>
     /// <returns>Whether no group is paused.</returns>
-    public async Task<bool> ResumeAsync(ulong[] revisions) =>
-        await WriteToDataGroupsAsync(revisions, []) && await WriteAsync(0, revisions, []);
+    public async Task<bool> ResumeAsync(ulong[] revisions, ulong history)
+    {
+        CommandResult? first = await PutAsync(0, revisions[0], BitConverter.GetBytes(history));
+        return IsDone(first) && await WriteToDataGroupsAsync(revisions, []) && IsDone(await PutAsync(0, first!.Revision, []));
+    }
 
     private static bool IsDone(CommandResult? result) => result?.Status == CommandStatus.Done;
 
     private async Task<bool> WriteToDataGroupsAsync(ulong[] revisions, byte[] value) =>
-        !(await Task.WhenAll(Enumerable.Range(1, revisions.Length - 1).Select(group => WriteAsync(group, revisions, value)))).Contains(
-            false
+        Array.TrueForAll(
+            await Task.WhenAll(Enumerable.Range(1, revisions.Length - 1).Select(group => PutAsync(group, revisions[group], value))),
+            IsDone
         );
 
-    private async Task<bool> WriteAsync(int group, ulong[] revisions, byte[] value) =>
-        IsDone(
-            await SendAsync(
-                group,
-                [SystemRecordBatch.IsUnchanged(SystemKeys.Pause, revisions[group])],
-                Operation.Put(SystemKeys.Pause, value)
-            )
-        );
+    private Task<CommandResult?> PutAsync(int group, ulong revision, byte[] value) =>
+        SendAsync(group, [SystemRecordBatch.IsUnchanged(SystemKeys.Pause, revision)], Operation.Put(SystemKeys.Pause, value));
 
     private async Task<CommandResult?> SendAsync(int group, Condition[] conditions, Operation operation)
     {

@@ -15,6 +15,9 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task<string?>> beg
 
     public bool IsRunning => _round is not null;
 
+    /// <summary>Whether the next call begins a round.</summary>
+    public bool IsDue => _round is null && (_endedAt is not { } at || time.GetElapsedTime(at) >= (Finding is null ? pause : retry));
+
     /// <summary>Takes the result of a round that has ended, and begins the next one when it is due.</summary>
     public async Task ContinueAsync()
     {
@@ -25,11 +28,18 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task<string?>> beg
             (Finding, HasResult) = (await ended.Result, true);
         }
 
-        if (_round is null && (_endedAt is not { } at || time.GetElapsedTime(at) >= (Finding is null ? pause : retry)))
+        if (IsDue)
         {
             var stop = new CancellationTokenSource();
             _round = (begin(stop.Token), stop);
         }
+    }
+
+    /// <summary>Begins anew, because the last result no longer says anything.</summary>
+    public Task ResetAsync()
+    {
+        (Finding, HasResult) = (null, false);
+        return StopAsync();
     }
 
     /// <summary>Ends the present round without a result. The next one is due at once.</summary>

@@ -12,7 +12,9 @@ internal sealed class LossWarning(ArchiveRoot? root, bool hasTokens)
 {
     public async Task<string> DescribeAsync(PromotionStep.AskForLoss loss, PromotionView view)
     {
-        string confirmation = view is { IsConfirmed: false, Source: not null } ? "The primary has not confirmed.\n" : "";
+        string confirmation = view is { IsConfirmed: false, Source: not null }
+            ? $"The primary has not confirmed.{DescribeSilence(view)}\n"
+            : "";
         string cause = loss.Cause is null ? "" : $"The standby has not reached the end of the archive. {loss.Cause}\n";
         string primary = view.IsConfirmed
             ? ""
@@ -22,6 +24,12 @@ internal sealed class LossWarning(ArchiveRoot? root, bool hasTokens)
         return $"{confirmation}{cause}The standby has every write that the primary has acknowledged until {until}. "
             + $"Later writes may be lost.{primary}{(hasTokens ? await DescribeTokensAsync(loss, view) : "")}";
     }
+
+    /// <summary>An idle primary writes too little to show that it does not read the source.</summary>
+    private static string DescribeSilence(PromotionView view) =>
+        Array.TrueForAll(view.Nodes, node => node.Describe(Concern.Primary) is not null)
+            ? $" It has not answered the standby before either. If {view.Options.Source} is a copy of its archive, it will never stop."
+            : "";
 
     /// <summary>Returns nothing if the archive has all withdrawals. The promoted nodes take them from there.</summary>
     private async Task<string> DescribeTokensAsync(PromotionStep.AskForLoss loss, PromotionView view)

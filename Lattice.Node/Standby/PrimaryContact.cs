@@ -37,7 +37,7 @@ internal sealed class PrimaryContact(StandbyPolicy policy, TimeProvider time)
     public bool IsUnheard =>
         IsWaiting
         && _grown.Segment >= _askedAtSegment + SegmentsWithoutAnswer
-        && time.GetElapsedTime(_askedAt!.Value) > policy.Source.LongestPause
+        && time.GetElapsedTime(_askedAt!.Value) > 2 * policy.Source.Interval
         && time.GetElapsedTime(_grown.At) < policy.LongestSilence;
 
     /// <summary>By how much this clock is certain to be ahead of the primary's, or behind if negative; 0 within the tolerance.</summary>

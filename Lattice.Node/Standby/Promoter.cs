@@ -20,6 +20,7 @@ public sealed record PromotionOptions(string Source, string Target, ulong? AtMs,
 /// <param name="openSource">Its requests do not end with the cancellation, so that the primary can still be released.</param>
 public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, PromotionOptions options, TimeProvider time, Random random)
 {
+    private static readonly TimeSpan UsualStart = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(1);
@@ -173,6 +174,7 @@ public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, 
     {
         Member[] participants = seal.History!.Branches[^1].Participants;
         site.Tell($"Waiting for the start of the promoted nodes: {string.Join(", ", participants.Select(member => member.Node))}.");
+        bool hasWarned = false;
         for (
             long began = time.GetTimestamp();
             time.GetElapsedTime(began) < LongestStart;
@@ -185,10 +187,19 @@ public sealed class Promoter(Func<ArchiveRoot> openSource, IPromotionSite site, 
                 return seal;
             }
 
+            if (!hasWarned && time.GetElapsedTime(began) >= UsualStart)
+            {
+                site.Tell("They do not serve yet. The promotion stands, also if you end this command. Their logs say what they lack.");
+                hasWarned = true;
+            }
+
             if (Array.TrueForAll(participants, member => IsOtherNode(member, answers)))
             {
+                string moment = Moment.Text(seal.BeganMs);
                 throw PromotionStart.Refused(
-                    $"Another standby was promoted at {Moment.Text(seal.BeganMs)}. {seal.Promotion!.DescribeTarget()}"
+                    options.Target is not "" && seal.Promotion!.Target == options.Target
+                        ? $"This site was promoted at {moment}, and its nodes no longer have that data. 'lattice status' names the way out."
+                        : $"Another standby was promoted at {moment}. {seal.Promotion!.DescribeTarget()}"
                 );
             }
         }

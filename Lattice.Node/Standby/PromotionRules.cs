@@ -43,6 +43,7 @@ internal static class PromotionRules
                 $"The primary writes to {view.Options.Source}, and does not answer there, so it would go on beside the new cluster. Either "
                     + "that is a copy of its archive, or it runs an earlier version. Correct that, or stop the primary."
             ),
+            { Request: RequestState.Unanswered } => RefuseUnheard(view),
             _ => null,
         };
 
@@ -82,6 +83,7 @@ internal static class PromotionRules
 
         return AskForAbsent(view, usable)
             ?? AskFor(Concern.Rows, view, usable, "If they are damaged, the node halts after the promotion.")
+            ?? AskFor(Concern.Start, view, usable, "It may stop after the promotion.")
             ?? AskFor(Concern.OwnTarget, view, usable, "")
             ?? (view.HasWaited || view.Source is null ? AskFor(Concern.Clock, view, usable, "") : null);
     }

@@ -21,4 +21,7 @@ public sealed record StandbyDevices(
 {
     /// <summary>Limits the reads of the scrub after its first round; 0: there is no further one.</summary>
     public long ScrubBytesPerSecond { get; init; }
+
+    /// <summary>Returns why the host could not start the promoted node; null if it could.</summary>
+    public Func<CancellationToken, Task<string?>> CheckStart { get; init; } = static _ => Task.FromResult<string?>(null);
 }

@@ -29,7 +29,8 @@ internal sealed class StandbyListener(StandbyNode standby, TimeProvider time, IT
         ClientIdentity client = connection.Identify(greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span));
         var demand = new Demand("the status of a standby", LatticeRole.Read);
         bool maySeeStatus = client.Refusal is null && authorizer?.Permits(client, demand) != false;
-        await ReplyAsync(connection, greeting, client.Refusal ?? standby.Notice, maySeeStatus, deadline.Token);
+        string message = client.Refusal ?? (maySeeStatus ? standby.Notice : standby.NoticeWithoutRights);
+        await ReplyAsync(connection, greeting, message, maySeeStatus, deadline.Token);
 
         // Any other client closes the connection now. Closing first could discard the reply.
         if (maySeeStatus && await ReadAsync(connection, LongestOrder, deadline.Token) is { Kind: RequestKind.Call } call)

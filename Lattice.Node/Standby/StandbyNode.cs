@@ -6,6 +6,7 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Groups;
 using Lattice.Core.Histories;
 using Lattice.Core.Replay;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Node.Hosting;
 using Lattice.Node.Settings;
@@ -59,6 +60,11 @@ public sealed class StandbyNode : IAsyncDisposable
         $"Node {_node.Node} belongs to a standby of the cluster '{_node.ClusterName}', and serves no reads or writes. "
         + "Use the primary. If that is lost, an operator runs 'lattice admin promote' on the standby.";
 
+    /// <summary>The same for a client that may not see the status.</summary>
+    internal string NoticeWithoutRights =>
+        $"Node {_node.Node} belongs to a standby of the cluster '{_node.ClusterName}', and serves no reads or writes. "
+        + "It shows no status, because the token is missing, unknown, expired or revoked, or has no role.";
+
     /// <summary>The access tokens of the primary. Any thread.</summary>
     internal SystemValue Tokens => _tokens;
 
@@ -102,8 +108,7 @@ public sealed class StandbyNode : IAsyncDisposable
         await _replica.DisposeAsync();
         if (next == Next.TakeOver)
         {
-            _log.IsPromoted(_directory.File.Seal!.History!.ToString());
-            _directory.TakeOver();
+            TakeOver();
         }
         else
         {
@@ -116,6 +121,24 @@ public sealed class StandbyNode : IAsyncDisposable
     internal void Obey(PromotionOrder order) => _orders.Add(order);
 
     public ValueTask DisposeAsync() => _replica.DisposeAsync();
+
+    private void TakeOver()
+    {
+        _log.IsPromoted(_directory.File.Seal!.History!.ToString());
+        try
+        {
+            _directory.TakeOver();
+        }
+        catch (StateDivergenceException e)
+        {
+            throw new NodeStartException(
+                $"Node {_node.Node} was promoted, but its stored rows are damaged. {e.Message} If other nodes of this site serve, move "
+                    + $"{_node.DataDirectory} aside, and start the node. Otherwise stop the nodes of both sites, and run "
+                    + "'lattice restore N --at latest --replace-promoted' for each node of the former primary.",
+                e
+            );
+        }
+    }
 
     private async Task<Next> FollowAsync(CancellationToken stopping)
     {

@@ -21,6 +21,8 @@ internal sealed class StandbyReadiness
     private readonly DiskSpace _space;
     private readonly BackgroundCheck _source;
     private readonly BackgroundCheck? _ownTarget;
+    private readonly BackgroundCheck _start;
+    private ulong? _checkedCluster;
     private long? _repeatedAt;
 
     public StandbyReadiness(NodeInfo node, StandbyDevices devices, StandbyReplica replica)
@@ -30,6 +32,7 @@ internal sealed class StandbyReadiness
         (Peers, Primary) = (new StandbyPeers(node, devices), new PrimaryContact(Policy, devices.Time));
         _source = CheckOf(Policy.Source, "source");
         _ownTarget = node.Archive is { } own ? CheckOf(own, "[archive] target") : null;
+        _start = new BackgroundCheck(devices.CheckStart, 2 * Policy.Source.LongestPause, Policy.Source.Interval, devices.Time);
     }
 
     public StandbyPeers Peers { get; }
@@ -43,7 +46,8 @@ internal sealed class StandbyReadiness
     public bool IsChecking =>
         _repeatedAt is { } at
         && (
-            (_replica.Follower is not null && !_replica.AreRowsChecked)
+            !_start.HasResult
+            || (_replica.Follower is not null && !_replica.AreRowsChecked)
             || (_devices.Time.GetElapsedTime(at) < LongestRepetition && (_replica.IsCheckingRows || _ownTarget?.IsRunning == true))
         );
 
@@ -55,6 +59,14 @@ internal sealed class StandbyReadiness
     public async Task ContinueAsync()
     {
         _space.Look();
+        if (_checkedCluster != _replica.ClusterId)
+        {
+            // Only now can the node tell the archive of another cluster.
+            _checkedCluster = _replica.ClusterId;
+            await (_ownTarget?.ResetAsync() ?? Task.CompletedTask);
+        }
+
+        await _start.ContinueAsync();
         await _source.ContinueAsync();
         await (_ownTarget?.ContinueAsync() ?? Task.CompletedTask);
     }
@@ -65,11 +77,13 @@ internal sealed class StandbyReadiness
         _repeatedAt = _devices.Time.GetTimestamp();
         Peers.Forget();
         await _replica.HurryRowCheckAsync();
+        await _start.ResetAsync();
         await (_ownTarget?.StopAsync() ?? Task.CompletedTask);
     }
 
     public async Task StopAsync()
     {
+        await _start.StopAsync();
         await _source.StopAsync();
         await (_ownTarget?.StopAsync() ?? Task.CompletedTask);
     }
@@ -84,6 +98,11 @@ internal sealed class StandbyReadiness
                 + "Free space, or enlarge the volume.";
         }
 
+        if (_start.Finding is { } finding)
+        {
+            return $"Node {_node.Node} would not start after a promotion. {finding}";
+        }
+
         return _replica.Follower is { } follower ? FindObstacleInState(follower, order) : null;
     }
 
@@ -95,6 +114,7 @@ internal sealed class StandbyReadiness
         (Concern Concern, string? Text)[] all =
         [
             (Concern.Rows, _replica.AreRowsChecked ? null : $"Node {_node.Node} is still checking its stored rows."),
+            (Concern.Start, _start.HasResult ? null : $"Node {_node.Node} is still checking what it needs to start."),
             (Concern.Clock, DescribeClock()),
             (Concern.Peers, DescribePeers()),
             (Concern.OwnTarget, DescribeOwnTarget()),

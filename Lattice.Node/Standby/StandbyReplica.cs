@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Core.Divergences;
 using Lattice.Core.Histories;
 using Lattice.Core.Wire;
 using Lattice.Node.Hosting;
@@ -46,11 +47,19 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     private ulong DelayedMs =>
         Policy.Delay == TimeSpan.Zero ? ulong.MaxValue : Moment.Before(Moment.Of(devices.Time.GetUtcNow()), Policy.Delay);
 
+    /// <exception cref="DamagedRowsException">The rows are damaged.</exception>
     public void Open()
     {
         if (Follower is null && directory.File.State is not null)
         {
-            Follower = new Follower(directory, directory.OpenState(), devices.Time);
+            try
+            {
+                Follower = new Follower(directory, directory.OpenState(), devices.Time);
+            }
+            catch (StateDivergenceException e)
+            {
+                throw new DamagedRowsException(e);
+            }
         }
     }
 
@@ -63,7 +72,18 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     }
 
     /// <exception cref="DamagedRowsException">The rows are damaged.</exception>
-    public Task ScrubAsync() => Follower is null ? Task.CompletedTask : _scrub.ContinueAsync(Follower.State);
+    public async Task ScrubAsync()
+    {
+        if (Follower is not null && _scrub.IsDueAgain)
+        {
+            // A promoted node opens the files anew. The engine's caches would hide their damage until then.
+            Follower.SaveCheckpoint();
+            await CloseAsync();
+            Open();
+        }
+
+        await (Follower is null ? Task.CompletedTask : _scrub.ContinueAsync(Follower.State));
+    }
 
     public Task HurryRowCheckAsync() => _scrub.HurryAsync();
 
@@ -198,17 +218,20 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     /// <summary>Returns why the node must not load a snapshot of the source; null if it may.</summary>
     private string? FindRefusal(SourceSurvey survey)
     {
+        const string Return = "'lattice restore N --at latest --replace-promoted'";
         string address = Policy.Source.Address;
         TimelineHeader? own = directory.File.State?.Timeline;
         return (survey.Seal, survey.Current?.Header) switch
         {
             (_, var source) when directory.File.Former is { } former && !Continues(source?.History, former.Successor) =>
                 $"{address} does not have the archive of the cluster that has taken over from this node. The node keeps its data, and "
-                    + "waits. Check [standby] source here, and 'lattice status' on that cluster.",
+                    + "waits. Check [standby] source here, and 'lattice status' on that cluster. If it is lost for good, stop the nodes "
+                    + $"here, and run {Return} for each.",
             ({ } seal, _) when seal.Promotion!.Target is { Length: > 0 } target && target == node.Settings.Archive.Target =>
                 $"This site was promoted from {address} at {Moment.Text(seal.BeganMs)}, with the nodes "
                     + $"{string.Join(", ", seal.History!.Branches[^1].Participants.Select(member => member.Node))}. Start those. If their "
-                    + "data is lost, restore the cluster. If the other site has taken over again, check 'lattice status' there.",
+                    + "data is lost, restore this site's archive. If that is empty, stop these nodes and those of the former primary, "
+                    + $"and run {Return} there. If the other site has taken over again, check 'lattice status' there.",
             ({ } seal, _) =>
                 $"A standby was promoted from {address} at {Moment.Text(seal.BeganMs)}, and no cluster has written there since. "
                     + $"{seal.Promotion!.DescribeTarget()} To follow that cluster, set [standby] source to its archive.",

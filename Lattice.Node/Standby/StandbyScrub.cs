@@ -25,6 +25,9 @@ internal sealed class StandbyScrub
 
     public bool IsRunning => _rounds.IsRunning;
 
+    /// <summary>Whether the next round is due, and is not the first one since the start.</summary>
+    public bool IsDueAgain => HasPassed && _rounds.IsDue;
+
     /// <summary>The load of a snapshot compares its rows with its digests.</summary>
     public void NoteLoaded() => HasPassed = true;
 

@@ -25,6 +25,9 @@ public enum Concern
 {
     /// <summary>The node has not read all its rows since its start.</summary>
     Rows,
+
+    /// <summary>It does not know yet whether its host could start it.</summary>
+    Start,
     Clock,
     Peers,
     OwnTarget,

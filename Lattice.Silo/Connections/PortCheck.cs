@@ -41,11 +41,23 @@ internal static class PortCheck
             Check(settings.Http.Address, "http.address");
         }
 
-        void Check(string address, string key)
+        void Check(string address, string key) => Run(address, key, settings, errors, cancellation);
+    }
+
+    /// <summary>Checks the only address at which a following node does not listen.</summary>
+    /// <exception cref="NodeStartException">The node cannot listen there.</exception>
+    public static void RunForEtcd(NodeSettings settings, CancellationToken cancellation)
+    {
+        if (settings.Etcd.Address.Length > 0)
         {
-            (string host, int port) = HostPort.Parse(address);
-            Try(new IPEndPoint(Resolve(host, address, key, settings, errors, cancellation), port), address, key, settings);
+            Run(settings.Etcd.Address, "etcd.address", settings, TextWriter.Null, cancellation);
         }
+    }
+
+    private static void Run(string address, string key, NodeSettings settings, TextWriter errors, CancellationToken cancellation)
+    {
+        (string host, int port) = HostPort.Parse(address);
+        Try(new IPEndPoint(Resolve(host, address, key, settings, errors, cancellation), port), address, key, settings);
     }
 
     private static IPAddress Resolve(

@@ -9,9 +9,12 @@ using static Microsoft.AspNetCore.Http.StatusCodes;
 namespace Lattice.Silo.HttpApi;
 
 /// <summary>Ends a request of which nothing was done.</summary>
-internal sealed class ProblemException(int status, string code, string detail) : Exception(detail)
+internal sealed class ProblemException(ProblemReport report) : Exception(report.Detail)
 {
-    public ProblemReport Report { get; } = Problems.NotApplied(status, code, detail);
+    public ProblemException(int status, string code, string detail)
+        : this(Problems.NotApplied(status, code, detail)) { }
+
+    public ProblemReport Report => report;
 }
 
 /// <summary>The errors of the HTTP API. <c>docs/http.md</c> lists their codes.</summary>
@@ -64,17 +67,19 @@ internal static class Problems
     /// read its receipt, "nothing was done" would hold only for this attempt.
     /// </summary>
     public static ProblemReport OfPossibleRepetition(ProblemReport problem) =>
-        problem.Outcome == ProblemReport.NotApplied && PrecedesReceipt(problem.Status)
-            ? problem with
-            {
-                Outcome = ProblemReport.Unknown,
-                Detail =
-                    problem
-                        .Detail.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal)
-                        .Replace("Nothing was done", "This attempt did nothing", StringComparison.Ordinal)
-                    + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Repeat it only with that key.",
-            }
-            : problem;
+        problem.Outcome == ProblemReport.NotApplied && PrecedesReceipt(problem.Status) ? WithoutReceipt(problem) : problem;
+
+    /// <summary>Returns the problem of a request whose receipt could not be read.</summary>
+    public static ProblemReport WithoutReceipt(ProblemReport problem) =>
+        problem with
+        {
+            Outcome = ProblemReport.Unknown,
+            Detail =
+                problem
+                    .Detail.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal)
+                    .Replace("Nothing was done", "This attempt did nothing", StringComparison.Ordinal)
+                + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Repeat it only with that key.",
+        };
 
     public static ProblemReport OfDefect() =>
         MayBeApplied(Status500InternalServerError, "defect", "The request failed on the node, whose log has the reason.");

@@ -15,7 +15,18 @@ internal sealed class ReceiptRecord(ApiCall call, IdempotencyKey key)
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AnswerPause = TimeSpan.FromMilliseconds(50);
 
-    public async Task<LatticeRecord?> FindAsync() => (await SendAsync([], [Operation.Get(key.Record)]).ConfigureAwait(false)).Records[0];
+    /// <exception cref="ProblemException">The disks are too full even for this read, which passes through the log.</exception>
+    public async Task<LatticeRecord?> FindAsync()
+    {
+        try
+        {
+            return (await SendAsync([], [Operation.Get(key.Record)]).ConfigureAwait(false)).Records[0];
+        }
+        catch (LatticeDiskFullException e)
+        {
+            throw new ProblemException(Problems.WithoutReceipt(Problems.Of(e, isWrite: true)!));
+        }
+    }
 
     /// <summary>Executes a command and creates the receipt, both or neither.</summary>
     /// <returns>The result of the command alone, and the record if it has existed before.</returns>

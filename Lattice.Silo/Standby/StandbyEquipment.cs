@@ -35,6 +35,7 @@ internal sealed class StandbyEquipment(IServiceProvider node, Action<IEndpointRo
         {
             NodeSettings settings = node.GetRequiredService<NodeSettings>();
             ReplicaHostOptions options = node.GetRequiredService<SiloEquipment>().Options;
+            var start = new StartCheck(settings);
             return new StandbyDevices(
                 options.Node,
                 new PhysicalDisk(),
@@ -46,6 +47,7 @@ internal sealed class StandbyEquipment(IServiceProvider node, Action<IEndpointRo
             )
             {
                 ScrubBytesPerSecond = options.ScrubBytesPerSecond,
+                CheckStart = stop => Task.Run(() => start.RunAsync(stop), stop),
             };
         }
     }

@@ -78,6 +78,9 @@ public sealed record StandbyNodeReport(int Node, string Phase)
             { Cut.Seal: PromotionOrder.NoSource } or { Accepted: not null } =>
                 "A promotion without the source has fixed the state. Repeat 'lattice admin promote'. To follow a source again, stop the "
                     + "nodes, move their data directories aside, and start them.",
+            { Phase: StandbyPhase.Ready, LacksSource: true } =>
+                "A promotion was interrupted, and the source is lost or empty. If the primary runs, give it its archive back: it begins a "
+                    + "new timeline within five minutes, and the standby goes on. Otherwise repeat 'lattice admin promote'.",
             { Phase: StandbyPhase.Ready } =>
                 "A promotion was interrupted. Repeat 'lattice admin promote'. If the primary runs, it goes on by itself, and so does the "
                     + "standby.",

@@ -13,6 +13,7 @@ public sealed class PromotionModelTests
     [Theory]
     [InlineData("OLD_MARK_CONFIRMS")]
     [InlineData("CONFIRM_BEFORE_ARCHIVE")]
+    [InlineData("ANY_PAUSE_CONFIRMS")]
     [InlineData("RESUME_WITHOUT_SEGMENT")]
     [InlineData("NO_LOOK_AFTER_FREEZE")]
     [InlineData("LOOK_ENDS_BEFORE_DECISION")]

@@ -112,9 +112,9 @@ public sealed class InProcessCluster : IAsyncDisposable
     }
 
     /// <summary>Restarts all nodes. A full disk is a reserve above the free space, which still leaves room for deletes.</summary>
-    public async Task RestartAsync(bool isDiskFull)
+    public async Task RestartAsync(bool isDiskFull, bool allowsDeletes = true)
     {
-        _reserve = isDiskFull ? new DriveInfo(_folder.Path).AvailableFreeSpace * 3 / 2 : null;
+        _reserve = isDiskFull ? new DriveInfo(_folder.Path).AvailableFreeSpace * (allowsDeletes ? 3 : 6) / 2 : null;
         foreach (int node in Nodes)
         {
             await StopAsync(node);

@@ -47,7 +47,7 @@ internal static class ResumeCommand
                 {
                     throw new CommandFailedException(
                         ExitCodes.Unavailable,
-                        "Not all groups have ended their pause. Each needs a leader: see 'lattice status', and repeat the command."
+                        "The pause has not ended: a group has no leader, or the standby has taken over. See 'lattice status'."
                     );
                 }
 

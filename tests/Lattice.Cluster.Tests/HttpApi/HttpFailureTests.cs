@@ -172,6 +172,20 @@ public sealed class HttpFailureTests
     }
 
     [Fact]
+    public async Task A_disk_that_is_too_full_for_the_lookup_of_a_receipt_leaves_the_outcome_unknown()
+    {
+        await using var cluster = new InProcessCluster(1) { ConfigureNode = ApiCaller.SwitchOn() };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        using var api = ApiCaller.Of(cluster, 1);
+        Assert.Equal(200, (await api.SendAsync("PUT records/a", "1", "Idempotency-Key: put")).Status);
+
+        await cluster.RestartAsync(isDiskFull: true, allowsDeletes: false);
+
+        (await api.SendAsync("PUT records/a", "1", "Idempotency-Key: put")).AssertUnknown(507, "disk-full");
+    }
+
+    [Fact]
     public async Task Nodes_that_all_start_on_full_disks_find_each_other_and_each_serves_deletes()
     {
         await using var cluster = new InProcessCluster { ConfigureNode = ApiCaller.SwitchOn() };

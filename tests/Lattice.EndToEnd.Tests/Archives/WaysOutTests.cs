@@ -21,10 +21,7 @@ public sealed class WaysOutTests
         sites.West.WaitForArchive(DateTimeOffset.UtcNow);
         using (IArchiveTarget target = TargetAddress.Open(sites.TargetOf("west")))
         {
-            var root = new ArchiveRoot(new ObjectStore(target, TimeProvider.System, default), () => ArchiveKeys.Load(sites.KeyFile));
-            PromotionNotes notes = (await SourceSurvey.TakeAsync(root)).Current!.OpenNotes();
-            Assert.True(await notes.TryAppendAsync(PromotionNote.RequestOf([new Member(1, Incarnation: 1)])));
-            await Eventually.HoldsAsync(notes.ReadAsync, note => note!.IsPaused, Deadline, "the primary confirms");
+            await PauseAsync(sites, target);
         }
 
         Directory.Move(sites.TargetOf("west"), sites.TargetOf("lost"));
@@ -38,6 +35,29 @@ public sealed class WaysOutTests
 
         sites.West.Succeed("admin", "resume", "--yes");
         sites.West.Succeed("put", "key", "resumed");
+    }
+
+    [Fact]
+    public async Task A_pause_that_an_operator_has_ended_confirms_no_later_promotion()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        using (IArchiveTarget target = TargetAddress.Open(sites.TargetOf("west")))
+        {
+            // As a command does that is killed after the close.
+            Timeline timeline = await PauseAsync(sites, target);
+            Segment last = await timeline.ReadAsync((await timeline.FindLastAsync())!.Value);
+            Assert.True(
+                await timeline.AppendAsync(last with { Number = last.Number + 1, Entries = [], Marks = last.Marks | SegmentMarks.Closed })
+            );
+        }
+
+        sites.West.Succeed("admin", "resume", "--yes");
+        sites.West.Succeed("put", "late", "after the pause", "--timeout", "5");
+
+        Eventually.Holds(() => sites.East.Run("admin", "promote").ExitCode, code => code == 0, Deadline, sites.East.Logs);
+        Assert.Equal("late\tafter the pause\n", sites.East.Succeed("scan", "late"));
     }
 
     [Fact]
@@ -62,6 +82,68 @@ public sealed class WaysOutTests
         Assert.True(returned.WaitForExit(Deadline), sites.East.Logs());
         Assert.Contains("is of a former primary", returned.Output, StringComparison.Ordinal);
         sites.East.WaitUntilHealthy(Deadline);
+    }
+
+    [Fact]
+    public void A_file_that_was_damaged_behind_the_caches_of_a_standby_is_found_before_the_primary_pauses()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        foreach (string table in Directory.GetFiles(sites.East.DataOf(1), "*.sst", SearchOption.AllDirectories))
+        {
+            using var file = File.OpenHandle(table, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            RandomAccess.Write(file, new byte[64], fileOffset: 20);
+        }
+
+        Assert.Matches("stored rows are damaged.*Nothing was promoted", sites.East.Run("admin", "promote", "--yes").Errors);
+
+        sites.West.Succeed("put", "key", "still served");
+    }
+
+    [Fact]
+    public void A_standby_without_its_membership_database_is_not_promoted()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        string database = $"Host=127.0.0.1;Port={Ports.Free()};Username=lattice";
+        File.AppendAllText(sites.East.ConfigurationOf(1), $"[membership]\nprovider = \"postgresql\"\nconnection = \"{database}\"\n");
+        sites.East.Start(1);
+        Eventually.Holds(
+            () => sites.East.Run("status").Output,
+            text => text.Contains("would not start after a promotion. The membership database", StringComparison.Ordinal),
+            Deadline,
+            sites.East.Logs
+        );
+
+        Assert.Matches("membership database.*Nothing was promoted", sites.East.Run("admin", "promote", "--yes").Errors);
+    }
+
+    [Fact]
+    public void A_former_primary_names_the_way_back_if_the_promoted_site_is_lost_before_its_archive_begins()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.Follow(sites.West, "east");
+        sites.West.Start(1);
+        sites.East.Set(1, $"target = \"{sites.TargetOf("east")}", $"target = \"{sites.TargetOf("east")}/missing");
+        sites.East.StartAll();
+        sites.West.WaitUntilHealthy(Deadline);
+        sites.West.Succeed("put", "kept", "by the archive");
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        sites.East.Succeed("admin", "promote", "--yes");
+        Kill(sites.East);
+        Eventually.Holds(
+            () => sites.West.Run("status").Output,
+            text => text.Contains("'lattice restore N --at latest --replace-promoted'", StringComparison.Ordinal),
+            Deadline,
+            sites.West.Logs
+        );
+
+        Kill(sites.West);
+        sites.West.Succeed("restore", "1", "--at", "latest", "--replace-promoted");
+        sites.West.Start(1);
+
+        sites.West.WaitUntilHealthy(Deadline);
+        Assert.Equal("kept\tby the archive\n", sites.West.Succeed("scan", "kept"));
     }
 
     [Fact]
@@ -160,5 +242,22 @@ public sealed class WaysOutTests
         sites.West.Succeed("delete", "user/ada");
         sites.West.Succeed("restore", "prefix", "user/", backup, "--yes");
         Assert.Equal("user/ada\tsaved\n", sites.West.Succeed("scan", "user/"));
+    }
+
+    /// <summary>Asks the primary to pause, and returns its timeline when it has confirmed.</summary>
+    private static async Task<Timeline> PauseAsync(StandbySites sites, IArchiveTarget target)
+    {
+        var root = new ArchiveRoot(new ObjectStore(target, TimeProvider.System, default), () => ArchiveKeys.Load(sites.KeyFile));
+        Timeline timeline = (await SourceSurvey.TakeAsync(root)).Current!;
+        PromotionNotes notes = timeline.OpenNotes();
+        await Eventually.HoldsAsync(RequestAsync, isWritten => isWritten, Deadline, "the request is the last note");
+        await Eventually.HoldsAsync(notes.ReadAsync, note => note!.IsPaused, Deadline, "the primary confirms");
+        return timeline;
+
+        async Task<bool> RequestAsync()
+        {
+            await notes.ReadAsync();
+            return await notes.TryAppendAsync(PromotionNote.RequestOf([new Member(1, Incarnation: 1)]));
+        }
     }
 }

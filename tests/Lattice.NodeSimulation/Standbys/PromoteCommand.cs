@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Node.Archiving;
 using Lattice.Node.Standby;
 using Lattice.NodeSimulation.Operators;
 
@@ -23,6 +24,9 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
     public bool RefusesAll { get; init; }
 
     public bool MayBeKilled { get; init; }
+
+    /// <summary>Whether no other command runs, so that the operator can be sure of that.</summary>
+    public bool MayResume { get; init; }
 
     /// <summary>Whether the command may end with an error.</summary>
     public bool MayFail { get; init; } = true;
@@ -80,6 +84,17 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
                 site.Cluster.Coverage.Count("standby: corrected clocks");
             }
 
+            if (failure?.Contains("delay_minutes", StringComparison.Ordinal) == true)
+            {
+                site.Cluster.Clock.After(0, RemoveDelay);
+                AtMs = null;
+            }
+
+            if (failure is null && MayResume && random.Chance(0.5))
+            {
+                await TryResumeAsync(Primary!);
+            }
+
             // While the operator hesitated, the standby may have passed the moment.
             AtMs = failure?.Contains("cannot go back", StringComparison.Ordinal) == true ? null : AtMs;
             await site.Cluster.DelayAsync(random.Chance(0.15) ? 25_000 : random.Exponential(1_000));
@@ -108,5 +123,33 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
         }
 
         return Task.CompletedTask;
+    }
+
+    private void RemoveDelay()
+    {
+        site.Stop();
+        site.Delay = TimeSpan.Zero;
+        site.Start();
+    }
+
+    /// <summary><c>lattice admin resume</c>, once the operator has seen that the killed command has left no seal.</summary>
+    private async Task TryResumeAsync(Region primary)
+    {
+        await site.Cluster.DelayAsync(1_000);
+        var root = new ArchiveRoot(new ObjectStore(primary.Target.Connect(process: null), site.Cluster.Clock, default), () => primary.Keys);
+        List<Timeline> timelines = await root.ListAsync(damaged: static _ => { });
+        if (timelines is [.., { Header.Promotion: null }] && primary.Silos.Running.FirstOrDefault(node => node.Host.IsPaused) is { } paused)
+        {
+            site.Cluster.Trace.Line(0, $"OPERATOR of site {primary.Name}: resume");
+            site.Cluster.Coverage.Count("standby: pauses ended by an operator");
+            Task<bool> resumed = primary.Silos.CallAsync(
+                from: null,
+                paused,
+                node => node.Get<ForcedResumption>().RunAsync(OperatorConsole.Who),
+                TimeSpan.FromSeconds(30),
+                new IOException("The node is gone.")
+            );
+            await ((Task)resumed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 }

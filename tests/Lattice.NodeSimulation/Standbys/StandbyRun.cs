@@ -217,6 +217,7 @@ internal sealed class StandbyRun
             Primary = _primary,
             RefusesLoss = occasion is Occasion.Planned or Occasion.BadDay,
             MayBeKilled = atMs is null,
+            MayResume = candidates is [_] && occasion is Occasion.Planned or Occasion.BadDay,
             MayFail = occasion != Occasion.LostSource,
         });
         TimelineHeader?[] seals = [];

@@ -24,7 +24,7 @@ byte archived;
 bool isRunning = true;
 bool isCutOff;
 bool isPaused;
-bool isPauseArchived;
+bool isPauseArchived;   /* only in the memory of the archiver */
 bool hasHalted;
 bool mustLook;          /* after a start or a freeze */
 bool hasMissedLook;     /* it has been without its bucket since its last look */
@@ -68,12 +68,14 @@ end_primary:
     /* The look has a time limit: the loss of the bucket must not stop the primary. */
     :: atomic { isRunning && !hasHalted && !reaches && mustLook -> mustLook = false; hasMissedLook = true }
     :: atomic { reaches && end != closed && !isPaused && archived < acknowledged -> archived = acknowledged; end = open }
-    :: atomic { reaches && note == asked && end != closed && !isPaused -> isPaused = true }
+    :: atomic { reaches && note == asked && header == none && !isPaused -> isPaused = true }
     :: atomic { reaches && isPaused && !isPauseArchived && end != closed -> archived = acknowledged; end = paused; isPauseArchived = true }
 #ifdef CONFIRM_BEFORE_ARCHIVE
     :: atomic { reaches && note == asked && isPaused -> note = confirmed }
-#else
+#elif defined(ANY_PAUSE_CONFIRMS)
     :: atomic { reaches && note == asked && isPaused && (end == closed -> endWasPaused : isPauseArchived) -> note = confirmed }
+#else
+    :: atomic { reaches && note == asked && isPaused && isPauseArchived -> note = confirmed }
 #endif
     /* A request that is not renewed ends. */
     :: atomic { reaches && note != none -> note = none }
@@ -82,7 +84,7 @@ end_primary:
 #else
     :: atomic { reaches && note == none && isPaused && end != closed -> end = open; isPaused = false; isPauseArchived = false }
 #endif
-    :: atomic { reaches && note == none && end == closed && header == none -> header = replaced; isPaused = false; isPauseArchived = false }
+    :: atomic { reaches && (note == none || !isPauseArchived) && end == closed && header == none -> header = replaced; isPaused = false; isPauseArchived = false }
     od
 }
 
