@@ -8,6 +8,12 @@ namespace Lattice.Archive.Timelines;
 /// <param name="Current">The timeline that the primary writes, or wrote last; null if none has a segment.</param>
 public sealed record SourceSurvey(int NextNumber, IReadOnlyList<Timeline> Timelines, Timeline? Current)
 {
+    // An idle cluster adds a segment each minute.
+    private static readonly TimeSpan LongestIdleness = TimeSpan.FromSeconds(90);
+
+    /// <summary>A timeline that another history has written as long as the <see cref="Current"/> one; null: none.</summary>
+    public Timeline? Rival { get; private init; }
+
     /// <summary>The seal after which no cluster has written to the target; null if there is none.</summary>
     public TimelineHeader? Seal => Later.LastOrDefault(header => header.Promotion is not null);
 
@@ -22,27 +28,49 @@ public sealed record SourceSurvey(int NextNumber, IReadOnlyList<Timeline> Timeli
         int next = await root.NextNumberAsync();
         List<Timeline> timelines = await root.ListAsync(damaged: static _ => { });
         List<TimelineRange> ranges = await TimelineRange.OfAllAsync(timelines);
-        return new SourceSurvey(next, timelines, ranges.Exists(range => range.HasSegments) ? FindCurrent(ranges) : null);
+        if (!ranges.Exists(range => range.HasSegments))
+        {
+            return new SourceSurvey(next, timelines, Current: null);
+        }
+
+        TimelineRange[] written = FindWritten(ranges);
+        return new SourceSurvey(next, timelines, written[0].Timeline)
+        {
+            Rival = Array.Find(written, other => AreRivals(written[0], other))?.Timeline,
+        };
     }
 
     /// <summary>Whether the target knows that a history has ended.</summary>
     public bool Ends(ulong history) => Timelines.Any(timeline => timeline.Header.History?.Ends(history) == true);
 
     /// <summary>
-    /// A restored cluster that has begun while another one was still written is a copy. Other timelines that overlap are those of nodes
-    /// which had not yet noticed the end of their history.
+    /// Returns the timelines that may be written, that of the primary first. A restored cluster that has begun while another one was still
+    /// written is a copy. A majority that has gone on comes before a forced election, until the operator stops it. Other timelines that
+    /// overlap are those of nodes which had not yet noticed the end of their history.
     /// </summary>
-    private static Timeline FindCurrent(List<TimelineRange> ranges)
+    private static TimelineRange[] FindWritten(List<TimelineRange> ranges)
     {
         Timeline[] all = [.. ranges.Select(range => range.Timeline)];
-        return TimelineSelection
-            .Current(ranges)
-            .Select(range => range.Timeline)
-            .OrderBy(timeline => Array.Exists(all, other => HasEnded(timeline.Header.History, other.Header.History)))
-            .ThenBy(timeline => Lineage.Of(timeline, all)[^1].Number)
-            .ThenByDescending(timeline => timeline.Number)
-            .First();
+        TimelineRange[] current = TimelineSelection.Current(ranges);
+        return
+        [
+            .. from range in current
+            let history = range.Timeline.Header.History
+            where !Array.Exists(current, other => AreRivals(range, other) && range.ToMs < Moment.Before(other.ToMs ?? 0, LongestIdleness))
+            orderby Array.Exists(all, other => HasEnded(history, other.Header.History)), Array.Exists(current, other =>
+                other.Timeline.Header.History?.HasOutlasted(history) == true
+            ), Lineage.Of(range.Timeline, all)[^1].Number, range.Timeline.Number descending
+            select range,
+        ];
     }
+
+    /// <summary>A promotion ends a forced election that did not know of it.</summary>
+    private static bool AreRivals(TimelineRange first, TimelineRange second) =>
+        (first.Timeline.Header.History, second.Timeline.Header.History) is ({ } one, { } other)
+        && TimelineSelection.IsForcedWithout(first, second)
+        && TimelineSelection.IsForcedWithout(second, first)
+        && !one.HasTakenOverFrom(other)
+        && !other.HasTakenOverFrom(one);
 
     private static bool HasEnded(History? history, History? other) =>
         history is not null && other?.Since(history.Id)?.All(branch => !branch.IsRestore) == true;

@@ -90,7 +90,7 @@ public static class TimelineSelection
     /// <summary>
     /// Whether two timelines have parted by forced elections alone. Neither is the later one then. A restore is an operator's choice.
     /// </summary>
-    private static bool IsForcedWithout(TimelineRange last, TimelineRange other) =>
+    internal static bool IsForcedWithout(TimelineRange last, TimelineRange other) =>
         (last.Timeline.Header.History, other.Timeline.Header.History) is ({ } ours, { } theirs)
         && !ours.Ends(theirs.Id)
         && theirs.Beyond(ours) is [_, ..] unknown

@@ -81,7 +81,7 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
         && (Ends(other.Id) || !Array.Exists(other.Beyond(this), branch => branch.IsPromotion));
 
     /// <summary>Whether a majority has continued, without any recovery, the history that another one has left.</summary>
-    internal bool HasOutlasted(History? other) =>
+    public bool HasOutlasted(History? other) =>
         Beyond(other) is [var first, ..] own && Array.TrueForAll(own, branch => branch.IsContinuation) && other?.Ends(first.Parent) == true;
 
     /// <summary>Returns the history with which the majority of this one goes on. It is unrelated to the rival.</summary>

@@ -27,11 +27,16 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
                 continue;
             }
 
-            replaced.Add(timeline.Header.Replaces);
+            // A forced election that the majority has outlasted replaces none either.
+            if (cluster.History?.HasOutlasted(timeline.Header.History) != true)
+            {
+                replaced.Add(timeline.Header.Replaces);
+            }
+
             if (
                 !replaced.Contains(timeline.Number)
                 && await ReadBackFromAsync(timeline, number) is { } last
-                && IsOf(cluster, HistoryOf(timeline, timelines), last)
+                && IsOf(cluster, HistoryOf(timeline, timelines) ?? FirstPromotedOf(cluster), last)
             )
             {
                 return new OwnTimeline(timeline, last, HasDamagedEnd: last.Number != number);
@@ -55,6 +60,10 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
             .FirstOrDefault(seal => seal.Promotion is not null && seal.Replaces == timeline.Number)
             ?.History!.Branches[^1]
             .Parent;
+
+    /// <summary>A promotion without the source has left no seal there.</summary>
+    private static ulong? FirstPromotedOf(ArchivedCluster cluster) =>
+        cluster.History?.Branches is [{ IsPromotion: true } first, ..] ? first.Parent : null;
 
     private static bool IsOf(ArchivedCluster cluster, ulong? history, Segment last) =>
         cluster.KnowsMembers && history is { } written && cluster.History is { } own

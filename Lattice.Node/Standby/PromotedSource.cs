@@ -27,7 +27,7 @@ internal sealed class PromotedSource
     )
     {
         (_root, Survey, _tail, _notes, _askers, _time) = (root, survey, tail, current.OpenNotes(), askers, time);
-        View = new SourceView(current.Header, survey.IsCurrentReplaced, FirstEnd: end, end);
+        View = new SourceView(current.Header, survey.IsCurrentReplaced || survey.Rival is not null, FirstEnd: end, end);
     }
 
     public SourceSurvey Survey { get; }

@@ -111,7 +111,7 @@ internal static class PromotionRules
     {
         SourceView source = view.Source!;
         StandbyStatus[] current = Array.FindAll(view.Nodes, node => IsAtEnd(node, view));
-        if (view.IsConfirmed && current is not [] && view.Options.AtMs is null && !source.IsReplaced)
+        if (view.IsConfirmed && current is not [] && view.Options.AtMs is null && !source.IsContested)
         {
             return null;
         }
@@ -127,7 +127,11 @@ internal static class PromotionRules
 
         // A node with a delay replays the rest only when the timeline is closed.
         ulong untilMs = view.Nodes.Max(node => current.Contains(node) && node.Delay > TimeSpan.Zero ? source.End.CompleteMs : node.UntilMs);
-        return AskForLossAfter(Math.Min(untilMs, view.Options.AtMs ?? ulong.MaxValue), view, current is [] ? problem : null);
+        return AskForLossAfter(
+            Math.Min(untilMs, view.Options.AtMs ?? ulong.MaxValue),
+            view,
+            current is [] || source.IsContested ? problem : null
+        );
     }
 
     /// <summary>Without the source, only a majority of the nodes can keep two operators from beginning two clusters.</summary>
@@ -174,7 +178,7 @@ internal static class PromotionRules
             .Select(node => Array.FindAll(ready, other => other.Cut!.Groups.SequenceEqual(node.Cut!.Groups)))
             .MaxBy(same => (same[0].Cut!.IsComplete, same[0].Cut!.UntilMs, same.Length))!;
         StandbyCut cut = chosen[0].Cut!;
-        if (cut.IsComplete && view is { IsConfirmed: true, Source.IsReplaced: false })
+        if (cut.IsComplete && view is { IsConfirmed: true, Source.IsContested: false })
         {
             return new Seal(chosen, IsComplete: true);
         }

@@ -20,10 +20,10 @@ internal enum RequestState
 }
 
 /// <summary>The timeline that the primary writes, as a promotion sees it.</summary>
-/// <param name="IsReplaced">Whether the primary may be about to leave it.</param>
+/// <param name="IsContested">Whether the primary may be about to leave it, or has another history beside it.</param>
 /// <param name="FirstEnd">Its last segment when the command began.</param>
 /// <param name="End">Its last segment.</param>
-internal sealed record SourceView(TimelineHeader Timeline, bool IsReplaced, Segment FirstEnd, Segment End);
+internal sealed record SourceView(TimelineHeader Timeline, bool IsContested, Segment FirstEnd, Segment End);
 
 /// <summary>All that the next step of a promotion depends on.</summary>
 /// <param name="Participants">The nodes that were promotable when the command began.</param>

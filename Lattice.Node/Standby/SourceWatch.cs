@@ -22,7 +22,7 @@ internal sealed class SourceWatch(ArchiveRoot root, StandbyPolicy policy, TimePr
     /// <param name="isUnsettled">Whether the node lacks something that only a listing shows.</param>
     public async Task RenewAsync(bool isUnsettled)
     {
-        TimeSpan validFor = isUnsettled ? policy.Source.Interval : policy.Source.CleanupInterval;
+        TimeSpan validFor = isUnsettled || Survey?.Rival is not null ? policy.Source.Interval : policy.Source.CleanupInterval;
         IsFresh = Survey is null || time.GetElapsedTime(_surveyedAt) >= validFor || await HasChangedAsync();
         if (IsFresh)
         {

@@ -128,6 +128,12 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
             return refusal;
         }
 
+        if (survey.Rival is { } rival)
+        {
+            return $"Two histories of the primary write to {Policy.Source.Address}, after a forced election. The standby takes timeline "
+                + $"{survey.Current!.Number}, and lacks the writes of timeline {rival.Number}. Choose one with 'lattice status' there.";
+        }
+
         if (IsCurrent)
         {
             return DescribeLag();

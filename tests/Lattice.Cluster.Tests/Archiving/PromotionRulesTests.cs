@@ -26,7 +26,7 @@ public sealed class PromotionRulesTests
         new PromotionOptions("west", "east", AtMs: null, TimeSpan.FromSeconds(15), "ada"),
         Members,
         [.. Members.Select(member => new SiteAnswer(member.Node, Following(member), []))],
-        new SourceView(Timeline, IsReplaced: false, End, End)
+        new SourceView(Timeline, IsContested: false, End, End)
     );
 
     private static readonly PromotionView Confirmed = Prepared with { HasRequested = true, Request = RequestState.Confirmed };
@@ -64,6 +64,10 @@ public sealed class PromotionRulesTests
     [Fact]
     public void A_confirmation_that_has_ended_before_the_seal_does_not_count() =>
         Assert.IsType<AskForLoss>(PromotionRules.Next(Closed with { Request = RequestState.Answered }));
+
+    [Fact]
+    public void The_confirmation_of_one_of_two_histories_does_not_show_that_nothing_is_lost() =>
+        Assert.IsType<AskForLoss>(PromotionRules.Next(Confirmed with { Source = Confirmed.Source! with { IsContested = true } }));
 
     [Fact]
     public void A_primary_that_writes_and_does_not_answer_is_not_replaced() =>

@@ -85,6 +85,23 @@ public sealed class WaysOutTests
     }
 
     [Fact]
+    public void A_standby_that_shares_its_lost_bucket_continues_the_first_timeline_when_that_returns()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.Set(1, $"target = \"{sites.TargetOf("east")}", $"target = \"{sites.TargetOf("west")}");
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+        Directory.Move(sites.TargetOf("west"), sites.TargetOf("lost"));
+        sites.East.Succeed("admin", "promote", "--yes", "--timeout", "1");
+
+        Directory.Move(sites.TargetOf("lost"), sites.TargetOf("west"));
+
+        sites.East.WaitForArchive(DateTimeOffset.UtcNow);
+        Assert.Contains("Cause: Gap", sites.East[1].Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_file_that_was_damaged_behind_the_caches_of_a_standby_is_found_before_the_primary_pauses()
     {
         using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
