@@ -51,7 +51,13 @@ public sealed record SourceSurvey(int NextNumber, IReadOnlyList<Timeline> Timeli
     private static TimelineRange[] FindWritten(List<TimelineRange> ranges)
     {
         Timeline[] all = [.. ranges.Select(range => range.Timeline)];
-        TimelineRange[] current = TimelineSelection.Current(ranges);
+        TimelineRange[] latest = TimelineSelection.Current(ranges);
+
+        // An idle rival may have added nothing since the last timeline has begun.
+        TimelineRange[] current =
+        [
+            .. latest.Union(ranges.Where(range => range.HasSegments && !range.IsReplacedBy(ranges) && AreRivals(range, latest[^1]))),
+        ];
         return
         [
             .. from range in current

@@ -117,7 +117,8 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
         return new AbandonedHistoryException(
             $"Node {node.Node} is of a former primary. A standby was promoted, and has continued with the history {known.Successor}. "
                 + $"The node keeps its data, and never serves it again. {writes} With the archive of the new cluster as its "
-                + $"[standby] source, it becomes a node of the standby.{restore}"
+                + $"[standby] source, it becomes a node of the standby. If the new cluster is lost for good, run "
+                + $"'lattice restore {node.Node} --at latest --replace-promoted', as on each node here.{restore}"
         )
         {
             Promoted = known.Successor,

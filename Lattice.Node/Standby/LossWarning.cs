@@ -15,7 +15,7 @@ internal sealed class LossWarning(ArchiveRoot? root, bool hasTokens)
         string confirmation = view is { IsConfirmed: false, Source: not null }
             ? $"The primary has not confirmed.{DescribeSilence(view)}\n"
             : "";
-        string cause = loss.Cause is null ? "" : $"The standby has not reached the end of the archive. {loss.Cause}\n";
+        string cause = loss.Cause is null ? "" : $"The standby does not have all that the archive has. {loss.Cause}\n";
         string primary = view.IsConfirmed
             ? ""
             : $" If the primary still runs, it stops when it reaches {view.Options.Source}. Until then it cannot know, and acknowledges "

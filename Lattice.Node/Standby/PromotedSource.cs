@@ -27,7 +27,10 @@ internal sealed class PromotedSource
     )
     {
         (_root, Survey, _tail, _notes, _askers, _time) = (root, survey, tail, current.OpenNotes(), askers, time);
-        View = new SourceView(current.Header, survey.IsCurrentReplaced || survey.Rival is not null, FirstEnd: end, end);
+        View = new SourceView(current.Header, survey.IsCurrentReplaced || survey.Rival is not null, FirstEnd: end, end)
+        {
+            PartedMs = survey.Rival?.Header.History!.Beyond(current.Header.History)[0].BeganMs ?? ulong.MaxValue,
+        };
     }
 
     public SourceSurvey Survey { get; }

@@ -40,8 +40,8 @@ internal static class PromotionRules
             { IsConfirmed: true } => null,
             { HasWaited: false } => new Wait([]),
             { Request: RequestState.Unanswered, SegmentsSinceRequest: >= SegmentsWithoutAnswer } => new Refuse(
-                $"The primary writes to {view.Options.Source}, and does not answer there, so it would go on beside the new cluster. Either "
-                    + "that is a copy of its archive, or it runs an earlier version. Correct that, or stop the primary."
+                $"{view.Options.Source} keeps growing, and the primary does not answer there. It would go on beside the new cluster. "
+                    + "Either that is a copy of its archive, or it runs an earlier version. Correct that, or stop the primary."
             ),
             { Request: RequestState.Unanswered } => RefuseUnheard(view),
             _ => null,
@@ -186,8 +186,11 @@ internal static class PromotionRules
         return AskForLossAfter(cut.UntilMs, view, cause: null) ?? (PromotionStep)new Seal(chosen, IsComplete: false);
     }
 
-    private static AskForLoss? AskForLossAfter(ulong untilMs, PromotionView view, string? cause) =>
-        view.AcceptedMs <= untilMs ? null : new AskForLoss(untilMs, cause, view.Nodes.MaxBy(node => node.UntilMs)!);
+    private static AskForLoss? AskForLossAfter(ulong reachedMs, PromotionView view, string? cause)
+    {
+        ulong untilMs = view.WithAllHistories(reachedMs);
+        return view.AcceptedMs <= untilMs ? null : new AskForLoss(untilMs, cause, view.Nodes.MaxBy(node => node.UntilMs)!);
+    }
 
     /// <summary>Waits for the participants that are silent or busy, until they have stalled.</summary>
     private static Wait? Await(PromotionView view, Func<StandbyStatus, bool> isBusy)

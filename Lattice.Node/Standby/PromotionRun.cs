@@ -183,7 +183,7 @@ internal sealed class PromotionRun(
         Member[] participants = [.. decision.Nodes.Select(next => next.Self)];
         string? who = node.Request?.Who ?? _order.Who;
         History history = cut.History.Promote(participants, cut.Groups, ofPrimary, decision.IsComplete, nowMs, who, random);
-        ulong untilMs = decision.IsComplete ? cut.UntilMs : node.ByBothClocks(TimeMargin.PromiseFor(cut.UntilMs));
+        ulong untilMs = decision.IsComplete ? cut.UntilMs : node.ByBothClocks(TimeMargin.PromiseFor(_view.WithAllHistories(cut.UntilMs)));
         return followed with
         {
             Id = (ulong)random.NextInt64(1, long.MaxValue),

@@ -23,7 +23,11 @@ internal enum RequestState
 /// <param name="IsContested">Whether the primary may be about to leave it, or has another history beside it.</param>
 /// <param name="FirstEnd">Its last segment when the command began.</param>
 /// <param name="End">Its last segment.</param>
-internal sealed record SourceView(TimelineHeader Timeline, bool IsContested, Segment FirstEnd, Segment End);
+internal sealed record SourceView(TimelineHeader Timeline, bool IsContested, Segment FirstEnd, Segment End)
+{
+    /// <summary>When another history of the primary has begun, whose writes the standby lacks. Without one, the end of time.</summary>
+    public ulong PartedMs { get; init; } = ulong.MaxValue;
+}
 
 /// <summary>All that the next step of a promotion depends on.</summary>
 /// <param name="Participants">The nodes that were promotable when the command began.</param>
@@ -64,6 +68,9 @@ internal sealed record PromotionView(PromotionOptions Options, Member[] Particip
         ];
 
     public bool IsConfirmed => Request == RequestState.Confirmed;
+
+    /// <summary>Returns the time until which a standby that has reached a moment has the writes of all histories of the primary.</summary>
+    public ulong WithAllHistories(ulong reachedMs) => Math.Min(reachedMs, Source?.PartedMs ?? ulong.MaxValue);
 }
 
 /// <summary>What the command has to do next.</summary>

@@ -391,11 +391,12 @@ public sealed class StandbyNode : IAsyncDisposable
             { State: not null } => StandbyPhase.Following,
             _ => StandbyPhase.Loading,
         };
+        var clockError = TimeSpan.FromMilliseconds(Math.Max(0, _readiness.Primary.ClockErrorMs));
         string? problem = phase switch
         {
             StandbyPhase.Halted => DescribeHalt(),
             StandbyPhase.Ready => failure,
-            _ => failure ?? (source?.Survey is { } survey ? _replica.FindProblem(survey) : null),
+            _ => failure ?? (source?.Survey is { } survey ? _replica.FindProblem(survey, clockError) : null),
         };
         if (follower?.State.Tokens is { } tokens && tokens != _tokens)
         {

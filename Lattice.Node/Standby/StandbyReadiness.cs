@@ -169,8 +169,9 @@ internal sealed class StandbyReadiness
 
     private string? DescribePrimary() =>
         Primary.IsUnheard
-            ? $"The primary writes to {Policy.Source.Address}, and does not answer there, so it would not notice a promotion. Either that "
-                + "is a copy of its archive: set [standby] source to its [archive] target itself. Or it runs an earlier version: update it."
+            ? $"{Policy.Source.Address} keeps growing, and the primary does not answer there, so it would not notice a promotion. Either "
+                + "that is a copy of its archive: set [standby] source to its [archive] target itself. "
+                + "Or it runs an earlier version: update it."
         : Primary.IsOverdue || !Primary.HasHadAnswer ? $"Node {_node.Node} waits for an answer of the primary in {Policy.Source.Address}."
         : null;
 

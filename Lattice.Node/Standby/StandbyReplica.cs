@@ -121,7 +121,8 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
     }
 
     /// <summary>Returns why the node does not advance; null if it does, or has everything.</summary>
-    public string? FindProblem(SourceSurvey survey)
+    /// <param name="clockError">By how much the node's clock is ahead of the primary's.</param>
+    public string? FindProblem(SourceSurvey survey, TimeSpan clockError)
     {
         if (FindRefusal(survey) is { } refusal)
         {
@@ -131,12 +132,13 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         if (survey.Rival is { } rival)
         {
             return $"Two histories of the primary write to {Policy.Source.Address}, after a forced election. The standby takes timeline "
-                + $"{survey.Current!.Number}, and lacks the writes of timeline {rival.Number}. Choose one with 'lattice status' there.";
+                + $"{survey.Current!.Number}, and lacks the writes of timeline {rival.Number}. Choose one with 'lattice status' there. "
+                + "This ends 90 s after the last write of the other.";
         }
 
         if (IsCurrent)
         {
-            return DescribeLag();
+            return DescribeLag(clockError);
         }
 
         string cause = _break ?? $"The primary writes timeline {survey.Current!.Number}.";
@@ -158,7 +160,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         await CloseAsync();
     }
 
-    private string? DescribeLag()
+    private string? DescribeLag(TimeSpan clockError)
     {
         const string Remedy = "Check 'lattice status' there. If it is lost, run 'lattice admin promote' here.";
         if (IsSilent)
@@ -168,7 +170,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         }
 
         // After a restart, or while it catches up, the node has heard no silence.
-        TimeSpan lag = devices.Time.GetUtcNow() - Moment.ToTime(Follower?.UntilMs ?? 0) - Policy.Delay;
+        TimeSpan lag = devices.Time.GetUtcNow() - clockError - Moment.ToTime(Follower?.UntilMs ?? 0) - Policy.Delay;
         return Follower is not null && lag > Policy.LongestSilence + TimeMargin.LargestError
             ? $"Node {node.Node} is more than {Policy.LongestSilence.TotalSeconds:0} s behind the primary, by its own clock. {Remedy}"
             : null;

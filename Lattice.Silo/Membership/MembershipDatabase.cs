@@ -51,7 +51,7 @@ internal static class MembershipDatabase
         {
             string what = settings.Provider == MembershipProvider.Sqlite ? "SQLite file" : "PostgreSQL database";
             throw new MembershipDatabaseException(
-                $"The membership database ({what}) cannot be used: {e.Message} A node needs it to start; running nodes "
+                $"The membership database ({what}) cannot be used: {e.Message.TrimEnd('.')}. A node needs it to start; running nodes "
                     + "continue without it. Check [membership] connection, that the database is running, and that this user "
                     + "may create tables in it.",
                 e

@@ -66,8 +66,12 @@ public sealed class PromotionRulesTests
         Assert.IsType<AskForLoss>(PromotionRules.Next(Closed with { Request = RequestState.Answered }));
 
     [Fact]
-    public void The_confirmation_of_one_of_two_histories_does_not_show_that_nothing_is_lost() =>
-        Assert.IsType<AskForLoss>(PromotionRules.Next(Confirmed with { Source = Confirmed.Source! with { IsContested = true } }));
+    public void With_two_histories_a_confirmation_promises_only_the_writes_until_they_have_parted()
+    {
+        PromotionView view = Confirmed with { Source = Confirmed.Source! with { IsContested = true, PartedMs = 1_000 } };
+
+        Assert.Equal(1_000UL, Assert.IsType<AskForLoss>(PromotionRules.Next(view)).UntilMs);
+    }
 
     [Fact]
     public void A_primary_that_writes_and_does_not_answer_is_not_replaced() =>

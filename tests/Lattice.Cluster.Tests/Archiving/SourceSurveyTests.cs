@@ -16,6 +16,8 @@ public sealed class SourceSurveyTests
     [Theory]
     [InlineData(500, 500, true, true)]
     [InlineData(500, 450, true, true)]
+    [InlineData(190, 210, true, true)]
+    [InlineData(210, 190, true, true)]
     [InlineData(300, 500, true, false)]
     [InlineData(500, 300, false, false)]
     public async Task A_standby_follows_the_majority_beside_a_forced_election_unless_only_that_goes_on(
