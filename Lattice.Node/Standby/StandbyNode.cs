@@ -33,6 +33,7 @@ public sealed class StandbyNode : IAsyncDisposable
     private string _tokenNames = "";
     private string? _haltCause;
     private PromotionOrder? _order;
+    private TimelineHeader? _lastSeen;
 
     internal StandbyNode(NodeInfo node, StandbyDevices devices)
     {
@@ -403,6 +404,8 @@ public sealed class StandbyNode : IAsyncDisposable
             (_tokens, _tokenNames) = (tokens, TokenNames.OfValid(ClusterTokens.Decode(tokens.Value).All, _devices.Time.GetUtcNow()));
         }
 
+        TimelineHeader? seen = source?.Survey?.Current?.Header;
+        _lastSeen = seen is not null && seen.ClusterId == _replica.ClusterId ? seen : _lastSeen;
         _status = new StandbyStatus(file.Self, Policy.Source.Address, Policy.Delay)
         {
             IsInsecure = _node.Settings.Security.IsInsecure,
@@ -416,7 +419,7 @@ public sealed class StandbyNode : IAsyncDisposable
             Request = _order,
             TakesOrders = true,
             IsChecking = _order is not null && _readiness.IsChecking,
-            Followed = file.Cut is null ? null : file.State!.Timeline,
+            Followed = file.Cut is null ? null : _lastSeen ?? file.State!.Timeline,
             Accepted = file.Accepted,
             Cut = file.Cut,
             ValidTokens = _tokenNames,

@@ -81,7 +81,7 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
     /// <summary>Whether it is still repeating its checks for that order.</summary>
     public bool IsChecking { get; init; }
 
-    /// <summary>The header of the timeline of its state, once it has a <see cref="Cut"/>.</summary>
+    /// <summary>The primary's last timeline that it knows, once it has a <see cref="Cut"/>. A seal has to end that history.</summary>
     public TimelineHeader? Followed { get; init; }
 
     /// <inheritdoc cref="StandbyFile.Accepted"/>

@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Node.Standby;
 using Lattice.NodeSimulation.Archives;
 using Lattice.NodeSimulation.Operators;
 using Lattice.Simulation;
@@ -143,6 +144,13 @@ internal sealed class StandbyRun
             Cluster.Await("the end of the faults", () => disturbing);
             AwaitHealthyPrimary();
             Cluster.Await("all nodes of the standby", () => UntilAsync(() => IsFollowing(candidates[0])));
+        }
+
+        if (occasion == Occasion.LostSource)
+        {
+            // A standby that has never read its source cannot end a history which began with the promotion of a third site.
+            static bool KnowsSource(StandbyStatus node) => node.Timeline != 0 || node.LoadedBytes is not null;
+            Cluster.Await("a look into the source", () => UntilAsync(() => candidates[0].Standbys.All(KnowsSource)));
         }
 
         (PromoteCommand command, TimelineHeader seal) = TryBadDay(occasion, candidates[0]) ?? Promote(occasion, candidates);
