@@ -38,10 +38,10 @@ public sealed class FollowedState : IDisposable
     public SystemValue Protections => _protections.Current;
 
     /// <summary>The feature level of the primary.</summary>
-    public int Level => SystemRecord.Read(States.First(), ClusterLevel.Key, static value => ClusterLevel.Decode(value))?.Level ?? 0;
+    public int Level { get; private set; }
 
     /// <summary>Null below the feature level of histories.</summary>
-    public History? RecordedHistory => SystemRecord.Read(States.First(), History.Key, static value => History.Decode(value));
+    public History? RecordedHistory { get; private set; }
 
     /// <inheritdoc cref="ClusterReplay.WaitingMs"/>
     public ulong? WaitingMs => _replay.WaitingMs;
@@ -161,8 +161,11 @@ public sealed class FollowedState : IDisposable
         }
     }
 
+    /// <summary>Reads what a status needs, so that only a step of the replay can meet a damaged row.</summary>
     private void Publish()
     {
+        Level = SystemRecord.Read(States.First(), ClusterLevel.Key, static value => ClusterLevel.Decode(value))?.Level ?? 0;
+        RecordedHistory = SystemRecord.Read(States.First(), History.Key, static value => History.Decode(value));
         _tokens.Renew(States.First());
         _protections.Renew(States.First());
     }

@@ -288,6 +288,10 @@ internal sealed class StandbyRun
     {
         Promotion promotion = seal.Promotion!;
         HashSet<string> kept = await _ledger.ReadAsync(_primary);
+
+        // A crash that the faults have prepared may strike only now.
+        former.Cluster.Machines.ToList().ForEach(machine => machine.Power.Disarm());
+        await UntilAsync(() => former.Cluster.Machines.All(machine => !machine.Power.Off));
         HashSet<string> exported = former.ExportAbandoned();
         if (!promotion.IsComplete && command.AcceptedLoss is null)
         {
