@@ -84,7 +84,9 @@ internal sealed class PromoteCommand(Region site, StandbyDefects defects, Seeded
                 site.Cluster.Coverage.Count("standby: corrected clocks");
             }
 
-            if (failure?.Contains("delay_minutes", StringComparison.Ordinal) == true)
+            // Such a delay has made up for the wrong clocks.
+            bool isNeedless = failure?.StartsWith("The clock of", StringComparison.Ordinal) == true && site.Delay > TimeSpan.FromMinutes(1);
+            if (isNeedless || failure?.Contains("delay_minutes", StringComparison.Ordinal) == true)
             {
                 site.Cluster.Clock.After(0, RemoveDelay);
                 AtMs = null;
