@@ -339,7 +339,11 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
 
         await Eventually.HoldsAsync(() => Memory.Bytes > watchers.Length * (32 << 10), ApiCaller.Timeout, "all wait for their readers");
         Assert.InRange(Memory.Bytes, 0, 10_000_000);
-        foreach (IAsyncEnumerator<SseItem<string>> events in watchers)
+
+        // All at once, because the node closes a connection that stays unread for long.
+        await Task.WhenAll(watchers.Select(ReadAndCloseAsync));
+
+        async Task ReadAndCloseAsync(IAsyncEnumerator<SseItem<string>> events)
         {
             Assert.Equal(1_000_000, ((string)(await ReadChangeAsync(events))["value"]!).Length);
             await events.DisposeAsync();
