@@ -129,8 +129,10 @@ internal sealed class ClassRegistry : IDisposable
         ILatticeClient lattice = await _clients.GetForReadingAsync(Options).ConfigureAwait(false);
         var stored = ClassLayout.Decode((await ReadAsync(lattice, cancellation).ConfigureAwait(false)).Bytes);
         ClassMerge merge = Begin(stored);
-        List<string> conflicts = AddOwn(merge, fitting: []);
+        List<OwnClass> fitting = [];
+        List<string> conflicts = AddOwn(merge, fitting);
         var known = new KnownClasses(merge.Result, _own, _json, Today);
+        conflicts.AddRange(_silo.CheckRemovedMembers(stored, known, fitting));
         string[] ofValues = await _silo.CheckNewKindsAsync(lattice, _service, stored, known, cancellation).ConfigureAwait(false);
         return (known, [.. conflicts.Union(ofValues)]);
     }
@@ -207,7 +209,7 @@ internal sealed class ClassRegistry : IDisposable
         var known = new KnownClasses(merge.Result, _own, _json, Today);
         if (_registered.IsEmpty)
         {
-            RequireNone(conflicts);
+            RequireNone([.. conflicts, .. _silo.CheckRemovedMembers(stored, known, fitting)]);
             RequireNone(await _silo.CheckNewKindsAsync(lattice, _service, stored, known, cancellation).ConfigureAwait(false));
         }
 

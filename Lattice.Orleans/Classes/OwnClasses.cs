@@ -67,6 +67,13 @@ internal sealed class OwnClasses(TypeShapes shapes, TypeManifestOptions manifest
         return [.. found.Select(Of).OfType<OwnClass>()];
     }
 
+    /// <summary>Returns the classes that can stand below the top of such values.</summary>
+    public List<OwnClass> Below(Type[] roots) =>
+        Within([
+            .. roots.Where(root => TryShapeOf(root) is CollectionShape),
+            .. Within(roots).SelectMany(own => own.Positions.Values).Select(position => position.Type),
+        ]);
+
     public StoredType TypeAt(Position position) => TypeAt(position, depth: 0);
 
     /// <summary>A name without the assembly, because two versions of a program may differ in that.</summary>

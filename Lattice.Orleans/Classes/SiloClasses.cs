@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -45,6 +46,13 @@ internal sealed class SiloClasses(Func<LatticeProviderOptions, bool> isInCluster
         ];
 
         bool IsOfSilos(OwnClass own) => merge.Find(own)!.Versions.Any(version => !version.IsOfClient);
+    }
+
+    /// <summary>The events of journals are never rewritten, so they lose no value.</summary>
+    public string[] CheckRemovedMembers(ClassLayout stored, KnownClasses known, IEnumerable<OwnClass> fitting)
+    {
+        Type[] states = [.. OwnKinds.Where(kind => kind.Folder != Folders.Journals).Select(kind => kind.Declared)];
+        return [.. _own.Below(states).Intersect(fitting).SelectMany(new RemovedMembers(stored, known).Check)];
     }
 
     /// <summary>The layout says nothing about the stored values of a kind that it lacks.</summary>

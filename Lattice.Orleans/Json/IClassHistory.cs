@@ -11,7 +11,10 @@ internal enum MemberFate
     /// <summary>A later version has the member. Its value is kept, or the write fails.</summary>
     Newer,
 
-    /// <summary>An earlier version has the member, and may return. Its value is kept while its object can be recognized.</summary>
+    /// <summary>
+    /// An earlier version has the member, and may return. Its value is kept while its object can be recognized, and no changed copy of a
+    /// record or struct may lose it.
+    /// </summary>
     Removed,
 
     /// <summary>No version needs the value.</summary>

@@ -82,7 +82,11 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
     /// <summary>An empty state in place of a filled one may be a reset, which the later version would apply to its member too.</summary>
     private void RequireNoReset(StateObject former, StateObject root)
     {
-        if (NeededOf(former).FirstOrDefault() is { } member && isEmpty(root) && !isEmpty(former))
+        if (
+            ValuesOf(former).FirstOrDefault(name => FateOf(former.Shape, name) == MemberFate.Newer) is { } member
+            && isEmpty(root)
+            && !isEmpty(former)
+        )
         {
             throw Refusal(
                 former.Shape.Type,
@@ -194,30 +198,35 @@ internal sealed class KeptPlacement(IClassHistory history, Func<object, object, 
         ILookup<object, ObjectShape> added = _new.Select(next => next.Shape).Distinct().ToLookup(object (shape) => shape.FamilyKeeps);
         foreach (StateObject gone in _gone)
         {
-            if (NeededOf(gone).FirstOrDefault(name => added[gone.Shape.FamilyKeeps].Any(shape => IsNewer(shape, name))) is { } member)
+            IEnumerable<string> needed = ValuesOf(gone).Where(name => CopyNeeds(gone.Shape, name));
+            if (needed.FirstOrDefault(name => added[gone.Shape.FamilyKeeps].Any(shape => CopyNeeds(shape, name))) is { } member)
             {
                 throw Refusal(
                     gone.Shape.Type,
                     member,
                     $"This write no longer has that {gone.Shape.Type.Name}, but one that may be its copy, so it is unknown where the value "
-                        + "belongs. Nothing was written. Run the later version, or change the object in place."
+                        + "belongs. Nothing was written. Run that version, or change the object in place."
                 );
             }
         }
     }
 
-    /// <summary>Returns the kept members of an object whose values a later version would miss.</summary>
-    private IEnumerable<string> NeededOf(StateObject owner) =>
+    /// <summary>Returns the kept members of an object that have other values than their initial ones.</summary>
+    private IEnumerable<string> ValuesOf(StateObject owner) =>
         from kept in owner.Kept?.Members ?? []
         let name = JsonText.NameOf(kept)
-        where IsNewer(owner.Shape, name) && !history.Of(owner.Shape).IsInitial(name, kept.Value)
+        where !history.Of(owner.Shape).IsInitial(name, kept.Value)
         select name;
 
-    private bool IsNewer(ObjectShape shape, string member) => history.Of(shape).FateOf(member) == MemberFate.Newer;
+    /// <summary>A version that has removed a member from a plain class builds its new objects without it on purpose.</summary>
+    private bool CopyNeeds(ObjectShape shape, string member) =>
+        FateOf(shape, member) is var fate && (fate == MemberFate.Newer || (fate == MemberFate.Removed && shape.IsChangedByCopies));
+
+    private MemberFate FateOf(ObjectShape shape, string member) => history.Of(shape).FateOf(member);
 
     private static InvalidOperationException Refusal(Type type, string stored, string reason) =>
         new(
-            $"A later version of the application has stored a value for {type}.{JsonMember.Declared(stored)}, which this version lacks. "
+            $"Another version of the application has stored a value for {type}.{JsonMember.Declared(stored)}, which this version lacks. "
                 + $"{reason} To give these values up, add this line: "
                 + DeclaredChanges.Line(type, $".Removed(\"{JsonMember.Declared(stored)}\")")
         );

@@ -25,6 +25,7 @@ internal sealed class ObjectShape : TypeShape
         : base(type)
     {
         (Contract, Changes) = (contract, changes);
+        IsChangedByCopies = type.IsValueType || type.GetMethod("<Clone>$") is not null;
         FamilyKeeps = Families.GetOrCreateValue(StateMember.WithBaseClasses(type).FirstOrDefault(StateMember.IsOfApplication, type));
         List<StateMember> remaining = [.. StateMember.Of(type)];
         JsonProperty[] properties = [.. contract?.Properties.Where(property => property is { Ignored: false, Readable: true }) ?? []];
@@ -69,6 +70,9 @@ internal sealed class ObjectShape : TypeShape
 
     /// <summary>The value of its <see cref="MemberIds"/> if all members are written, with the quotes; null if it has none.</summary>
     public byte[]? EncodedIds { get; }
+
+    /// <summary>Whether it is a record or a struct.</summary>
+    public bool IsChangedByCopies { get; }
 
     public bool HasExtensionData { get; }
 

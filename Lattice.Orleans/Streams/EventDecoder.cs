@@ -33,10 +33,12 @@ internal sealed class EventDecoder(LatticeStreamAdapter streams)
     {
         StreamEvents events;
         IReadOnlyCollection<OwnClass> classes;
+        bool mayHaveMoved;
         try
         {
             events = StreamEvents.Decode(record.Value, streams.Serializer);
             classes = streams.EventClasses.FindIn(events.Values);
+            mayHaveMoved = !events.HasKnownClasses && classes.Count > 0 && !HasSameSections(record, events);
         }
         catch (Exception e)
         {
@@ -46,6 +48,14 @@ internal sealed class EventDecoder(LatticeStreamAdapter streams)
                 Events: null,
                 new InvalidOperationException($"{Unreadable} {e.Message}", e)
             );
+        }
+
+        if (mayHaveMoved)
+        {
+            string reason =
+                $"Lattice 0.6.0 has stored this event with another number of parameters, or with other base classes, in one of: "
+                + $"{string.Join(", ", classes)}. Its values may belong to other members. Deploy the former classes until it is delivered.";
+            return new DecodedEvents(record, events.StreamId, Events: null, new UndeclaredChangeException(reason));
         }
 
         try
@@ -58,6 +68,11 @@ internal sealed class EventDecoder(LatticeStreamAdapter streams)
             return new DecodedEvents(record, events.StreamId, Events: null, e);
         }
     }
+
+    private bool HasSameSections(LatticeRecord stored, StreamEvents read) =>
+        EventSections
+            .LengthsIn(stored.Value, streams.Sessions)
+            .SequenceEqual(EventSections.LengthsIn(read.Encode(streams.Serializer, published: default), streams.Sessions));
 
     private StreamId StreamOfUnreadable(LatticeRecord record)
     {

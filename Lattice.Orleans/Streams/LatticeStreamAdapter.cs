@@ -141,6 +141,7 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
             StreamId = stream,
             Events = [.. events.Cast<object>()],
             RequestContext = requestContext,
+            HasKnownClasses = true,
         };
         return (batch.Encode(Serializer, Layout.Time.GetUtcNow()), EventClasses.FindIn(batch.Values));
     }

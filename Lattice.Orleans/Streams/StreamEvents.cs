@@ -34,6 +34,10 @@ internal sealed class StreamEvents : IBatchContainer
     [Id(5)]
     public SubscriptionChange? Change { get; init; }
 
+    /// <summary>Whether its publisher has added the classes to the layout. Version 0.6.0 has not.</summary>
+    [Id(6)]
+    public bool HasKnownClasses { get; init; }
+
     /// <summary>All that it has of the application.</summary>
     public IEnumerable<object?> Values => RequestContext is null ? Events : Events.Concat(RequestContext.Values);
 

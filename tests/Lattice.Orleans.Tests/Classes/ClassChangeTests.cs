@@ -39,6 +39,30 @@ public sealed class ClassChangeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_silo_does_not_start_until_a_member_that_it_removes_from_a_struct_within_a_state_is_declared()
+    {
+        await _cluster.Lattice.DeleteAsync(ClassLayout.KeyOf("default"));
+        await _cluster.StartAsync(2);
+
+        Exception refused = await RefusalAsync(silo => silo.WithVersion(1));
+
+        AssertHas(refused, Configure + """Version1.Address>(c => c.Removed("Zip"));""");
+        Assert.DoesNotMatch("Profile|Line", refused.Message);
+        await _cluster.StartAsync(silo => silo.WithVersion(1).ConfigureLatticeClass<V1.Address>(c => c.Removed("Zip")));
+    }
+
+    [Fact]
+    public async Task A_changed_copy_of_a_record_that_no_grain_declares_does_not_lose_the_value_of_a_removed_member()
+    {
+        VersionedStorage.Silo earlier = await _cluster.StartAsync(3);
+        await earlier.ReplaceAsync<List<V3.Item>>("value", _ => [new V3.Item(1) { IsFixed = true }]);
+
+        Task write = _first.ReplaceAsync<List<V1.Item>>("value", items => [items[0] with { Count = 2 }]);
+
+        AssertHas(await Assert.ThrowsAsync<InvalidOperationException>(() => write), """.Removed("IsFixed")""");
+    }
+
+    [Fact]
     public async Task The_layout_remembers_the_declarations_for_later_and_earlier_versions()
     {
         await _first.ChangeAsync<V1.Profile>(profile => (profile.Name, profile.Fax) = ("Ada", "555-0100"));

@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using Lattice.Client;
+using Lattice.Client.Core.Applications;
+using Lattice.Grains.Requests;
 using Lattice.Orleans.Classes;
 using Lattice.Orleans.Streams;
 using Lattice.Orleans.Tests.Serializers;
@@ -100,6 +103,7 @@ public sealed class EventChangeTests : IDisposable
     [Fact]
     public async Task A_running_silo_neither_publishes_nor_delivers_a_class_that_another_version_has_brought_first()
     {
+        await StreamsOf(Build(1)).Classes.RefreshAsync(default);
         SerializerSilo second = Build(2);
         await PublishAsync(second, new V2.Item(1));
         await PublishAsync(Build(1), new V1.Placed("7", "Ada"));
@@ -117,6 +121,7 @@ public sealed class EventChangeTests : IDisposable
     [Fact]
     public async Task A_subscriber_gets_no_event_that_its_silo_would_misread()
     {
+        await StreamsOf(Build(1)).Classes.RefreshAsync(default);
         SerializerSilo second = Build(2);
         await StreamsOf(second).Classes.RefreshAsync(default);
         await PublishAsync(Build(1), new V1.Placed("7", "Ada"));
@@ -136,6 +141,21 @@ public sealed class EventChangeTests : IDisposable
         Assert.Single(await ReadAsync(Build(1)));
 
         await Assert.ThrowsAsync<OrleansConfigurationException>(() => StreamsOf(Build(2)).Classes.RefreshAsync(default));
+    }
+
+    [Fact]
+    public async Task An_event_of_a_publisher_without_a_layout_waits_for_a_version_with_as_many_parameters()
+    {
+        SerializerSilo first = Build(1);
+        await PublishAsync(first, 0);
+        ScannedRecord[] records = await _cluster.Lattice.ScanPrefixAsync("default/").ToArrayAsync();
+        ScannedRecord published = records.Single(found => EventTime.Of(found.Record.Value.Span) is not null);
+        var former = new StreamEvents { StreamId = Stream, Events = [new V1.Placed("7", "Ada"), new V1.Item(1)] };
+        await _cluster.Lattice.PutAsync(published.Key, former.Encode(StreamsOf(first).Serializer, _cluster.Time.GetUtcNow()));
+
+        Assert.Empty(await ReadAsync(Build(2)));
+
+        Assert.Equal(former.Events, await ReadAsync(Build(1)));
     }
 
     [Fact]
