@@ -73,12 +73,13 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
 
     /// <summary>
     /// Whether a standby has taken the place of the cluster that has another history. That includes one which restores or forced
-    /// elections have begun without knowing of it. A later promotion is an operator's choice.
+    /// elections have begun without knowing of it. Of two promotions that did not know of each other, the later one is the operator's
+    /// choice. Wrong clocks can change which that is, but both sites find the same.
     /// </summary>
     public bool HasTakenOverFrom(History other) =>
         !other.Ends(Id)
-        && Array.Exists(Beyond(other), branch => branch.IsPromotion && !other.Ends(branch.Id))
-        && (Ends(other.Id) || !Array.Exists(other.Beyond(this), branch => branch.IsPromotion));
+        && LastPromotionUnknownTo(other) is { } own
+        && (Ends(other.Id) || other.LastPromotionUnknownTo(this) is not { } rival || IsLater(own, rival));
 
     /// <summary>Whether a majority has continued, without any recovery, the history that another one has left.</summary>
     public bool HasOutlasted(History? other) =>
@@ -135,6 +136,11 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     public override string ToString() => Format(Id);
 
     private static bool IsFirst(ulong id) => id % 2 == 0;
+
+    private static bool IsLater(Branch one, Branch other) => (one.BeganMs, one.Id).CompareTo((other.BeganMs, other.Id)) > 0;
+
+    private Branch? LastPromotionUnknownTo(History other) =>
+        Array.FindLast(Beyond(other), branch => branch.IsPromotion && !other.Ends(branch.Id));
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectRequiredConstructorParameters = true)]

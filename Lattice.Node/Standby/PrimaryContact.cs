@@ -23,7 +23,7 @@ internal sealed class PrimaryContact(StandbyPolicy policy, TimeProvider time)
     private long? _readAt;
     private long? _askedAt;
     private long _askedAtSegment;
-    private (long Segment, long At) _grown;
+    private (long Segment, long At) _grown = (0, time.GetTimestamp());
     private ClockReading? _clock;
 
     /// <summary>Whether the last note has no answer yet.</summary>
@@ -39,6 +39,11 @@ internal sealed class PrimaryContact(StandbyPolicy policy, TimeProvider time)
         && _grown.Segment >= _askedAtSegment + SegmentsWithoutAnswer
         && time.GetElapsedTime(_askedAt!.Value) > 2 * policy.Source.Interval
         && time.GetElapsedTime(_grown.At) < policy.LongestSilence;
+
+    /// <summary>
+    /// Whether the source may be a copy of the archive of a running primary: that has never answered, and may add a further segment.
+    /// </summary>
+    public bool MayReadCopy => !HasHadAnswer && time.GetElapsedTime(_grown.At) < policy.LongestSilence;
 
     /// <summary>By how much this clock is certain to be ahead of the primary's, or behind if negative; 0 within the tolerance.</summary>
     public long ClockErrorMs

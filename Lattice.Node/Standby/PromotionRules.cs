@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
+using Lattice.Node.Hosting;
 using static Lattice.Node.Standby.PromotionStep;
 
 namespace Lattice.Node.Standby;
@@ -43,9 +44,19 @@ internal static class PromotionRules
                 $"{view.Options.Source} keeps growing, and the primary does not answer there. It would go on beside the new cluster. "
                     + "Either that is a copy of its archive, or it runs an earlier version. Correct that, or stop the primary."
             ),
-            { Request: RequestState.Unanswered } => RefuseUnheard(view),
+            { Request: RequestState.Unanswered } => RefuseUnheard(view) ?? (PromotionStep?)AwaitSilence(view),
             _ => null,
         };
+
+    /// <summary>Only its silence tells the archive of a lost primary from a copy, which gets a segment at least each minute.</summary>
+    private static Wait? AwaitSilence(PromotionView view) =>
+        view.Nodes is not [] && Array.TrueForAll(view.Nodes, node => node.MayReadCopy)
+            ? new Wait(
+                [],
+                $"The primary has never answered these nodes, so {view.Options.Source} may be a copy of its archive. Waiting until it has "
+                    + $"not grown for {StandbyPolicy.UsualSilence.TotalSeconds:0} s."
+            )
+            : null;
 
     /// <summary>A primary that does not pause keeps adding segments. Its operator has accepted that these may be lost.</summary>
     private static Wait? AwaitLastWrites(PromotionView view) =>

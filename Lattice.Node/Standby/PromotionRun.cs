@@ -30,6 +30,7 @@ internal sealed class PromotionRun(
     private PromotionView _view = new(options, first.Participants, Answers: [], source?.View);
     private long _progressAt = time.GetTimestamp();
     private long _waitingSince = time.GetTimestamp();
+    private string? _told;
 
     /// <summary>Returns the seal; null if another standby or the primary has taken its number.</summary>
     /// <exception cref="PromotionException">The promotion was refused. Both sites go on as before.</exception>
@@ -101,6 +102,7 @@ internal sealed class PromotionRun(
         switch (step)
         {
             case Wait wait:
+                TellOnce(wait.Reason);
                 NoteProgressOf(wait.Awaited);
                 await Task.Delay(PollInterval, time, cancellation);
                 return;
@@ -131,6 +133,15 @@ internal sealed class PromotionRun(
         }
 
         _progressAt = time.GetTimestamp();
+    }
+
+    private void TellOnce(string? reason)
+    {
+        if (reason is not null && reason != _told)
+        {
+            site.Tell(reason);
+            _told = reason;
+        }
     }
 
     private void NoteProgressOf(Member[] awaited)

@@ -77,7 +77,8 @@ internal sealed record PromotionView(PromotionOptions Options, Member[] Particip
 internal abstract record PromotionStep
 {
     /// <param name="Awaited">The nodes that have something to do. If none of them advances, the wait ends.</param>
-    public sealed record Wait(Member[] Awaited) : PromotionStep;
+    /// <param name="Reason">For the operator, if the wait is long.</param>
+    public sealed record Wait(Member[] Awaited, string? Reason = null) : PromotionStep;
 
     public sealed record Refuse(string Reason) : PromotionStep;
 

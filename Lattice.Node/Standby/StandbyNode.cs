@@ -430,6 +430,7 @@ public sealed class StandbyNode : IAsyncDisposable
             UnreachablePeers = _readiness.Peers.Unreachable,
             LacksSource = lacksSource,
             IsUnheard = _readiness.Primary.IsUnheard,
+            MayReadCopy = _readiness.Primary.MayReadCopy,
             PrimaryLeadMs = _readiness.Primary.PrimaryLeadMs,
         };
 

@@ -113,6 +113,9 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
     /// <inheritdoc cref="PrimaryContact.IsUnheard"/>
     public bool IsUnheard { get; init; }
 
+    /// <inheritdoc cref="PrimaryContact.MayReadCopy"/>
+    public bool MayReadCopy { get; init; }
+
     /// <inheritdoc cref="PrimaryContact.PrimaryLeadMs"/>
     public ulong PrimaryLeadMs { get; init; }
 

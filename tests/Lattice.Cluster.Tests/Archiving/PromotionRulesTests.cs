@@ -78,6 +78,16 @@ public sealed class PromotionRulesTests
         Assert.Contains("copy of its archive", ReasonOf(Silent with { SegmentsSinceRequest = 2 }), StringComparison.Ordinal);
 
     [Fact]
+    public void A_primary_that_has_never_answered_is_replaced_only_when_its_archive_has_stopped_growing()
+    {
+        PromotionView doubted = Change(Silent with { AcceptedMs = UntilMs }, node => node with { MayReadCopy = true });
+
+        Assert.Contains("never answered", Assert.IsType<Wait>(PromotionRules.Next(doubted)).Reason, StringComparison.Ordinal);
+        Assert.Contains("copy of its archive", ReasonOf(doubted with { SegmentsSinceRequest = 2 }), StringComparison.Ordinal);
+        Assert.IsType<Close>(PromotionRules.Next(Change(doubted, node => node with { MayReadCopy = false }, only: 2)));
+    }
+
+    [Fact]
     public void Nothing_is_sealed_for_nodes_that_have_failed_after_the_close()
     {
         Assert.Contains("No node", ReasonOf(Change(Closed, node => node with { Obstacle = "It is full." })), StringComparison.Ordinal);

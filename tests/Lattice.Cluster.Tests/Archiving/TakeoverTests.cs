@@ -28,6 +28,28 @@ public sealed class TakeoverTests
         Assert.True(Promoted.Promote([], [], [], isComplete: false, nowMs: 0, who: null, new Random(2)).HasTakenOverFrom(restored));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Of_two_promotions_that_did_not_know_of_each_other_only_the_later_one_takes_over(ulong laterByMs)
+    {
+        History other = First.Promote([], [], [], isComplete: false, laterByMs, who: null, new Random(2));
+        bool isLater = laterByMs > 0 || other.Id > Promoted.Id;
+
+        Assert.Equal((isLater, !isLater), (other.HasTakenOverFrom(Promoted), Promoted.HasTakenOverFrom(other)));
+        Assert.Equal(isLater, other.HasTakenOverFrom(Recover(Promoted, 5, isRestore: false)));
+    }
+
+    [Fact]
+    public void A_promotion_that_knew_of_another_ends_its_recoveries_whatever_the_clocks_say()
+    {
+        History known = First.Promote([], [], [], isComplete: false, nowMs: 9, who: null, new Random(2));
+        History knowing = First.Promote([], [], [known.Id], isComplete: false, nowMs: 1, who: null, new Random(3));
+        History recovered = Recover(known, 5, isRestore: false);
+
+        Assert.Equal((true, false), (knowing.HasTakenOverFrom(recovered), recovered.HasTakenOverFrom(knowing)));
+    }
+
     [Fact]
     public void A_history_keeps_the_writes_only_of_those_ancestors_from_which_planned_switches_lead_to_it()
     {

@@ -146,13 +146,6 @@ internal sealed class StandbyRun
             Cluster.Await("all nodes of the standby", () => UntilAsync(() => IsFollowing(candidates[0])));
         }
 
-        if (occasion == Occasion.LostSource)
-        {
-            // A standby that has never read its source cannot end a history which began with the promotion of a third site.
-            static bool KnowsSource(StandbyStatus node) => node.Timeline != 0 || node.LoadedBytes is not null;
-            Cluster.Await("a look into the source", () => UntilAsync(() => candidates[0].Standbys.All(KnowsSource)));
-        }
-
         (PromoteCommand command, TimelineHeader seal) = TryBadDay(occasion, candidates[0]) ?? Promote(occasion, candidates);
         former.Target.IsAway &= occasion != Occasion.LostSource;
         former.Target.Hangs = false;
