@@ -174,10 +174,22 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
         bool keysOnly = false,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default
-    ) => ScanFromAsync(new ScanPage(from, to, 0, keysOnly), consistency, cancellation);
+    )
+    {
+        // The records with one tag show one moment if they fit in a full page.
+        uint first = new KeyRange(from, to).Slot is null ? MergedScan.FirstRecords : 0;
+        return ScanFromAsync(new ScanPage(from, to, first, keysOnly), consistency, cancellation);
+    }
 
     IAsyncEnumerable<ScannedRecord> ILimitedScans.ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation) =>
         ScanFromAsync(new ScanPage(range.From, range.To, wanted, keysOnly), ReadConsistency.Linearizable, cancellation);
+
+    IAsyncEnumerable<ScannedRecord> ILimitedScans.ScanEndsAsync(KeyRange range, CancellationToken cancellation) =>
+        ScanFromAsync(
+            new ScanPage(range.From, range.To, 0, KeysOnly: true) { EndsOnly = true },
+            ReadConsistency.Linearizable,
+            cancellation
+        );
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ScannedRecord> ScanPrefixAsync(string prefix, CancellationToken cancellation = default)

@@ -120,10 +120,16 @@ internal sealed class ContenderQueue
         }
     }
 
-    private async Task<(bool IsQueued, ScannedRecord? Ahead)> FindAsync(LatticeLock own, CancellationToken cancellation)
+    /// <summary>A contender that has just joined, or whose turn it is, stands at an end of the queue.</summary>
+    private async Task<(bool IsQueued, ScannedRecord? Ahead)> FindAsync(LatticeLock own, CancellationToken cancellation) =>
+        await FindInAsync(ILimitedScans.EndsOf(_client, Range, cancellation), own).ConfigureAwait(false) is { IsQueued: true } atEnd
+            ? atEnd
+            : await FindInAsync(_client.ScanAsync(Range.From, Range.To, keysOnly: true, cancellation: cancellation), own)
+                .ConfigureAwait(false);
+
+    private static async Task<(bool IsQueued, ScannedRecord? Ahead)> FindInAsync(IAsyncEnumerable<ScannedRecord> queue, LatticeLock own)
     {
         (bool isQueued, ScannedRecord? ahead) = (false, null);
-        IAsyncEnumerable<ScannedRecord> queue = _client.ScanAsync(Range.From, Range.To, keysOnly: true, cancellation: cancellation);
         await foreach (ScannedRecord found in queue.ConfigureAwait(false))
         {
             ulong revision = found.Record.Revision;

@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Sockets;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Core.Gateways;
 
@@ -25,7 +27,34 @@ internal sealed class ReaderThreadStream(Socket socket) : NetworkStream(socket)
         return new ValueTask<int>(done.Task);
     }
 
-    private int ReadBlocking(Memory<byte> buffer) => Read(buffer.Span);
+    /// <summary>Connects on a thread of its own. After an asynchronous connect, each reply would wake a thread of .NET too.</summary>
+    public static Task ConnectAsync(Socket socket, EndPoint node)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        new Thread(Connect) { Name = "lattice-connect", IsBackground = true }.UnsafeStart();
+        TaskWaits.Observe(done.Task);
+        return done.Task;
+
+        void Connect()
+        {
+            try
+            {
+                socket.Connect(node);
+                done.SetResult();
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                done.SetException(e);
+            }
+        }
+    }
+
+    /// <summary>The writes have made the socket non-blocking, so a read of .NET would spin, and wait for another thread.</summary>
+    private int ReadBlocking(Memory<byte> buffer)
+    {
+        Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
+        return Read(buffer.Span);
+    }
 
     private void ReadFirst(Memory<byte> buffer, TaskCompletionSource<int> done)
     {
@@ -34,7 +63,7 @@ internal sealed class ReaderThreadStream(Socket socket) : NetworkStream(socket)
         {
             done.SetResult(ReadBlocking(buffer));
         }
-        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {
             done.SetException(e);
         }

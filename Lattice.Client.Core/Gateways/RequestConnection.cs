@@ -67,7 +67,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
         var connection = new RequestConnection(socket, activity);
         try
         {
-            await socket.ConnectAsync(gateway, deadline).ConfigureAwait(false);
+            await ReaderThreadStream.ConnectAsync(socket, gateway).WaitAsync(deadline).ConfigureAwait(false);
         }
         catch
         {

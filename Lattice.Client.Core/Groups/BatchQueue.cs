@@ -141,8 +141,9 @@ internal sealed class BatchQueue<TRequest>
                 await _send(batch).ConfigureAwait(false);
                 _fastest.Add(beganMs, _options.Runtime.NowMs);
 
-                // Let the answered callers run first, so that their next requests join the next batch.
-                if (_yields)
+                // Let the answered callers run first, so that their next requests join the next batch. A lone caller starts
+                // its next call itself, which spares a thread.
+                if (_yields && (batch.Count > 1 || _waiting.Reader.TryPeek(out _)))
                 {
                     await _options.Runtime.Yield();
                 }

@@ -44,9 +44,14 @@ internal sealed class ClusterLeases(ILatticeClient client, ShardMap map, Func<ui
         bool existed = (await client.ExecuteAsync(end, cancellation).ConfigureAwait(false)).Records[0] is not null;
         try
         {
-            while (await ReadAttachmentsAsync(lease, cancellation).ConfigureAwait(false) is { Count: > 0 } attachments)
+            for (bool isLast = false; !isLast; )
             {
-                await client.ExecuteAsync(LeaseCommands.Release(attachments), cancellation).ConfigureAwait(false);
+                List<KeyRevision> attachments = await ReadAttachmentsAsync(lease, cancellation).ConfigureAwait(false);
+                isLast = LeaseCommands.AreReleasedAtOnce(attachments);
+                if (attachments is not [])
+                {
+                    await client.ExecuteAsync(LeaseCommands.Release(attachments), cancellation).ConfigureAwait(false);
+                }
             }
         }
         catch (LatticeException e)

@@ -2,9 +2,14 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Core.Groups;
 
-/// <summary>A scan over all groups, or that of one slot. It reads each page by page, and merges the records in key order.</summary>
+/// <summary>A scan over all groups, or that of one slot. It reads each in growing pages, and merges the records in key order.</summary>
 internal sealed class MergedScan
 {
+    /// <summary>The first page of a scan whose caller may stop at any record.</summary>
+    public const uint FirstRecords = 32;
+
+    private const uint Growth = 8;
+
     private readonly PriorityQueue<Source, ReadOnlyMemory<byte>> _heads = new(
         Comparer<ReadOnlyMemory<byte>>.Create((a, b) => a.Span.SequenceCompareTo(b.Span))
     );
@@ -93,7 +98,7 @@ internal sealed class MergedScan
     }
 
     /// <summary>The scan of one group.</summary>
-    private sealed class Source(GroupReader reader, ulong? slots, ScanPage first, uint laterLimit)
+    private sealed class Source(GroupReader reader, ulong? slots, ScanPage first, uint whole)
     {
         private ScanPage? _next = first;
         private IReadOnlyList<ScannedRecord> _records = [];
@@ -111,8 +116,11 @@ internal sealed class MergedScan
                 ScanResult result = await reader.ScanAsync(wanted, slots, unwanted, cancellation).ConfigureAwait(false);
                 _records = result.Records;
                 _position = 0;
-                _next = result.Next.IsEmpty ? null : wanted with { From = result.Next, Limit = laterLimit };
+                _next = result.Next.IsEmpty ? null : wanted with { From = result.Next, Limit = After(wanted.Limit) };
             }
         }
+
+        /// <summary>A group that has more than its share may have the whole list. Beyond that, the caller reads on.</summary>
+        private uint After(uint limit) => limit < whole ? whole : uint.CreateSaturating((ulong)limit * Growth);
     }
 }

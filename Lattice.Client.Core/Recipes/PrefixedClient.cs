@@ -63,6 +63,9 @@ internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> 
     public IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation) =>
         Shortened(ILimitedScans.Of(inner, Full(range), wanted, keysOnly, cancellation));
 
+    public IAsyncEnumerable<ScannedRecord> ScanEndsAsync(KeyRange range, CancellationToken cancellation) =>
+        Shortened(ILimitedScans.EndsOf(inner, Full(range), cancellation));
+
     public IAsyncEnumerable<Change> WatchAsync(
         KeyRange range,
         WatchToken? after = null,

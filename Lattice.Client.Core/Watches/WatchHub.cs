@@ -143,8 +143,18 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
         }
     }
 
-    /// <summary>The first segment of the range's keys, or else their first byte. So many watches share few topics.</summary>
-    public static byte[] TopicOf(KeyRange range) => ChangeQuery.TopicOf(range.CommonPrefix).ToArray();
+    /// <summary>
+    /// The first segment of the range's keys, or else their first byte. So many watches share few topics. Every silo with streams watches
+    /// its queues, which must not make the group record all states of the application.
+    /// </summary>
+    public static byte[] TopicOf(KeyRange range)
+    {
+        ReadOnlySpan<byte> prefix = range.CommonPrefix;
+        ReadOnlySpan<byte> queues = "/streams/{"u8;
+        return prefix.IndexOf(queues) is > 0 and var at && at == prefix.IndexOf((byte)'/')
+            ? [.. prefix[..Math.Min(at + queues.Length, ChangeQuery.MaxTopicBytes)]]
+            : [.. ChangeQuery.TopicOf(prefix)];
+    }
 
     private async Task<WatchCursor> BeginAsync(Topology known, uint group, KeyRange range, CancellationToken cancellation)
     {

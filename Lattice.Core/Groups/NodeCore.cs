@@ -267,7 +267,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             {
                 if (message.To == _options.Node && message.Kind is MessageKind.History or MessageKind.HistoryReply)
                 {
-                    _histories.Receive(message);
+                    _ = ReceiveOfHistoryAsync(message);
                 }
                 else if (message.To == _options.Node && isAdmitted)
                 {
@@ -281,6 +281,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             Trace.Record(TraceKind.FrameDropped, TraceEvent.NodeLevel, peer: sender, first: (ulong)frame.Length);
             throw;
         }
+    }
+
+    /// <summary>Such a message may have to wait for the disk.</summary>
+    private async Task ReceiveOfHistoryAsync(Message message)
+    {
+        await SocketPoller.LeaveAsync();
+        _histories.Receive(message);
     }
 
     /// <summary>Schedules the groups that are awake, and sends the heartbeats for the others.</summary>

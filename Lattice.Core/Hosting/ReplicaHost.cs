@@ -227,9 +227,9 @@ public sealed class ReplicaHost : IAsyncDisposable
             return Task.FromResult(Outcome.Failed(OutcomeKind.NoSuchGroup));
         }
 
-        var done = new TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Write(batch, done.SetResult, LatticeActivity.Caller);
-        return done.Task;
+        var answer = new PendingAnswer();
+        replica.Write(batch, answer.Complete, LatticeActivity.Caller);
+        return answer.Task;
     }
 
     /// <summary>Answers a query batch from this node's replica; linearizable queries ask the leader for a read index first.</summary>
@@ -241,9 +241,9 @@ public sealed class ReplicaHost : IAsyncDisposable
             return Task.FromResult(Outcome.Failed(OutcomeKind.NoSuchGroup));
         }
 
-        var done = new TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Query(batch, linearizable, done.SetResult);
-        return done.Task;
+        var answer = new PendingAnswer();
+        replica.Query(batch, linearizable, answer.Complete);
+        return answer.Task;
     }
 
     /// <summary>The group's leader as this node knows it; 0: none, or no such group.</summary>

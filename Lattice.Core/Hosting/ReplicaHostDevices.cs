@@ -3,6 +3,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
+using Lattice.Core.Threading;
 using Lattice.Core.Tracing;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +27,9 @@ public sealed record ReplicaHostDevices(
 {
     /// <summary>Null: the host's threads run the replicas.</summary>
     internal IReplicaDriver? Driver { get; init; }
+
+    /// <summary>Null: the threads of the replicas read no sockets.</summary>
+    public SocketPoller? Sockets { get; init; }
 
     public StartProgress? Progress { get; init; }
 }

@@ -53,7 +53,7 @@ internal sealed class ReplicaRuntime
         (_options, _time, _log, _metrics) = (options, devices.Time, log, metrics);
         _driver = devices.Driver;
         OpenedAt = _time.GetUtcNow();
-        _workers = new ReplicaWorkers(options.WorkerThreads, _time, devices.Transport, Fail);
+        _workers = new ReplicaWorkers(options.WorkerThreads, _time, devices.Transport, Fail, devices.Sockets);
         _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
         _copies = new WorkPool("lattice-copies", CopyThreads, FailDiverged);
         _readers = new WorkPool("lattice-prefetch", Prefetcher.Readers, FailDiverged);

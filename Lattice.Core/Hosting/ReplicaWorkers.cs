@@ -17,19 +17,24 @@ internal sealed class ReplicaWorkers : IDisposable
     // Workers that have not finished the latest tick.
     private int _inTick;
 
-    public ReplicaWorkers(int threads, TimeProvider time, IReplicaTransport transport, Action<Exception> fatal)
+    public ReplicaWorkers(
+        int threads,
+        TimeProvider time,
+        IReplicaTransport transport,
+        Action<Exception> fatal,
+        SocketPoller? sockets = null
+    )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
         _transport = transport;
         _workers = new Worker[1 + threads];
         for (int i = 0; i < _workers.Length; i++)
         {
-            _workers[i] = new Worker(i, time, transport, TickEnded, fatal);
+            _workers[i] = new Worker(i, new ThreadParker(i == IndexOf(group: 1) ? sockets : null), time, transport, TickEnded, fatal);
         }
     }
 
-    public void Schedule(Replica replica) =>
-        _workers[replica.Group == 0 ? 0 : 1 + (replica.Group % (_workers.Length - 1))].Schedule(replica);
+    public void Schedule(Replica replica) => _workers[IndexOf(replica.Group)].Schedule(replica);
 
     public void Start()
     {
@@ -55,6 +60,8 @@ internal sealed class ReplicaWorkers : IDisposable
             worker.MarkEndOfTick();
         }
     }
+
+    private long IndexOf(uint group) => group == 0 ? 0 : 1 + (group % (_workers.Length - 1));
 
     private void TickEnded()
     {
@@ -82,7 +89,8 @@ internal sealed class ReplicaWorkers : IDisposable
 
         // Null marks the end of a tick.
         private readonly ConcurrentQueue<Replica?> _ready = new();
-        private readonly ThreadParker _parker = new();
+        private readonly Queue<PendingAnswer> _answers = new();
+        private readonly ThreadParker _parker;
         private readonly List<Replica> _waiting = [];
         private readonly List<Replica> _stepped = [];
         private readonly TimeProvider _time;
@@ -93,8 +101,16 @@ internal sealed class ReplicaWorkers : IDisposable
         private volatile bool _stopping;
         private bool _started;
 
-        public Worker(int number, TimeProvider time, IReplicaTransport transport, Action tickEnded, Action<Exception> fatal)
+        public Worker(
+            int number,
+            ThreadParker parker,
+            TimeProvider time,
+            IReplicaTransport transport,
+            Action tickEnded,
+            Action<Exception> fatal
+        )
         {
+            _parker = parker;
             _time = time;
             _transport = transport;
             _tickEnded = tickEnded;
@@ -140,6 +156,7 @@ internal sealed class ReplicaWorkers : IDisposable
                 Posix.SetNiceness(Niceness);
             }
 
+            PendingAnswer.OfThread = _answers;
             try
             {
                 while (!_stopping)
@@ -157,6 +174,16 @@ internal sealed class ReplicaWorkers : IDisposable
             {
                 // A replica that failed within a step must not continue: the node stops.
                 _fatal(e);
+            }
+
+            SendAnswers();
+        }
+
+        private void SendAnswers()
+        {
+            while (_answers.TryDequeue(out PendingAnswer? answer))
+            {
+                answer.Execute();
             }
         }
 
@@ -179,6 +206,7 @@ internal sealed class ReplicaWorkers : IDisposable
             }
 
             _transport.Flush();
+            SendAnswers();
             foreach (Replica replica in _stepped)
             {
                 long began = _time.GetTimestamp();
@@ -187,6 +215,7 @@ internal sealed class ReplicaWorkers : IDisposable
             }
 
             _stepped.Clear();
+            SendAnswers();
         }
 
         private void StepReady(int due)

@@ -143,7 +143,7 @@ internal sealed class PrefixUsage(SlotOwnership slots)
     private long Scan(Counter counter, RecordStore records, long budget)
     {
         long scanned = StateLimits.CostOfScannedRecord;
-        using IStateCursor cursor = records.Cursor(counter.Next, KeyRanges.OfPrefix(counter.Prefix).To, isBounded: true);
+        using IStateCursor cursor = records.PageCursor(counter.Next, KeyRanges.OfPrefix(counter.Prefix).To, keysOnly: false);
         for (bool isFirst = true; cursor.Next(); isFirst = false)
         {
             ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];

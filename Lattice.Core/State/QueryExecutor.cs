@@ -320,10 +320,13 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         ReadOnlySpan<byte> start = done.ContinuesAt is { } reached ? reached : from;
         _page = null;
         byte[]? next = null;
-        if (to.IsEmpty || from.SequenceCompareTo(to) < 0)
+        ReadOnlySpan<byte> first = store.Empty.Skip(start);
+        if (to.IsEmpty || first.SequenceCompareTo(to) < 0)
         {
-            using IStateCursor cursor = store.Cursor(start, to, isBounded: true);
-            while (cursor.Next())
+            using IStateCursor cursor = store.PageCursor(first, to, page.KeysOnly);
+            bool hasRow = cursor.Next();
+            store.Empty.Add(start, hasRow ? cursor.Key[StateKeys.PrefixSize..] : to);
+            for (; hasRow; hasRow = cursor.Next())
             {
                 ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
                 if (SystemKeys.IsSystem(key) && !SystemKeys.IsSystem(from))
@@ -347,9 +350,8 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                     break;
                 }
 
-                store.Check(key, cursor.Value);
+                var record = new RowView(store.RowAt(cursor, page.KeysOnly));
                 _scanned += StateLimits.CostOfScannedRecord + cursor.Value.Length;
-                var record = new RowView(cursor.Value);
                 if (StateRecord.IsExpired(record.ExpiryMs, page.ClockMs) || IsHidden(key))
                 {
                     continue;

@@ -25,6 +25,8 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
 
     public PrefetchedRows Prefetched { get; } = new();
 
+    public EmptyRanges Empty { get; } = new();
+
     private IStateReader Reader => _snapshot is null ? engine : _snapshot;
 
     /// <summary>The same records as of a snapshot. Supports only <see cref="Read"/> and <see cref="Cursor"/>.</summary>
@@ -142,12 +144,23 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     public (byte[] Key, byte[] Row)? FindDamagedInCache() => cache.Find(_scope, (key, row) => !StateRecord.IsSound(keys.Group, key, row));
 
     /// <summary>A cursor over the records from a key (inclusive) to a key (exclusive; empty for no end).</summary>
-    /// <param name="isBounded">See <see cref="IStateReader.BoundedCursor"/>.</param>
-    public IStateCursor Cursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isBounded = false)
+    public IStateCursor Cursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => RecordRows.Cursor(Reader, StartAt(from), EndAt(to));
+
+    /// <summary>Like <see cref="Cursor"/>, with a <see cref="IStateReader.BoundedCursor"/>. For keys, it shows heads.</summary>
+    public IStateCursor PageCursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool keysOnly) =>
+        keysOnly ? Reader.BoundedCursor(StartAt(from), EndAt(to)) : RecordRows.BoundedCursor(Reader, StartAt(from), EndAt(to));
+
+    /// <summary>Returns the verified row at a cursor. For a page of keys, that of a large record is only its head.</summary>
+    /// <exception cref="StateDivergenceException">The row is damaged.</exception>
+    public ReadOnlySpan<byte> RowAt(IStateCursor cursor, bool keysOnly)
     {
-        byte[] first = keys.Record(from).ToArray();
-        byte[] end = to.IsEmpty ? keys.End(RowKind.Record) : keys.Record(to).ToArray();
-        return isBounded ? RecordRows.BoundedCursor(Reader, first, end) : RecordRows.Cursor(Reader, first, end);
+        if (keysOnly && RecordRows.TryReadHead(cursor.Key, cursor.Value, out StateRecord head))
+        {
+            return head.Row.Span;
+        }
+
+        Check(cursor.Key[StateKeys.PrefixSize..], cursor.Value);
+        return cursor.Value;
     }
 
     /// <summary>
@@ -161,6 +174,7 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
         cache.Remove(_scope, key);
         Prefetched.Withdraw(key);
         Heads?.Set(key, now);
+        Empty.EndBefore(key);
     }
 
     /// <summary>Called when records were written to the engine.</summary>
@@ -180,6 +194,10 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     }
 
     private static bool HasHash([NotNullWhen(true)] byte[]? row, UInt128 hash) => row is not null && new RowView(row).Hash == hash;
+
+    private byte[] StartAt(ReadOnlySpan<byte> from) => keys.Record(from).ToArray();
+
+    private byte[] EndAt(ReadOnlySpan<byte> to) => to.IsEmpty ? keys.End(RowKind.Record) : keys.Record(to).ToArray();
 
     private byte[]? ReadRow(ReadOnlySpan<byte> key) => Prefetched.TryTake(key, out byte[]? row) ? row : engine.Get(keys.Record(key));
 

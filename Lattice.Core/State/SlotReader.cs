@@ -74,7 +74,7 @@ internal static class SlotReader
         var operations = new List<Operation>();
         long bytes = 0;
         long scanned = 0;
-        using IStateCursor cursor = state.Records.Cursor(from, default, isBounded: true);
+        using IStateCursor cursor = state.Records.PageCursor(from, default, keysOnly: false);
         while (cursor.Next())
         {
             ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];

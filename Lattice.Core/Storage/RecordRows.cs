@@ -42,7 +42,7 @@ internal static class RecordRows
     /// <param name="place">Key of the row in the engine.</param>
     /// <param name="row">The row.</param>
     /// <param name="head">The record, with only the beginning of its value.</param>
-    public static bool TryReadHead(ReadOnlySpan<byte> place, byte[] row, out StateRecord head)
+    public static bool TryReadHead(ReadOnlySpan<byte> place, ReadOnlySpan<byte> row, out StateRecord head)
     {
         if (!IsHead(place, row))
         {
@@ -50,9 +50,9 @@ internal static class RecordRows
             return false;
         }
 
-        byte[] shown = row[..^TailSize];
+        byte[] shown = [.. row[..^TailSize]];
         shown[MarkAt] ^= Mark;
-        head = new StateRecord(shown, BinaryPrimitives.ReadInt32LittleEndian(row.AsSpan(shown.Length)));
+        head = new StateRecord(shown, BinaryPrimitives.ReadInt32LittleEndian(row[shown.Length..]));
         return true;
     }
 

@@ -7,7 +7,8 @@ namespace Lattice.Core.Threading;
 /// On Linux the thread waits on a <c>futex</c>. .NET's own primitives signal while they hold a lock that the woken thread needs. On
 /// a busy machine the thread wakes, finds the lock taken and sleeps again, up to three times per wake-up.
 /// </remarks>
-internal sealed partial class ThreadParker
+/// <param name="sockets">Are read by the thread while it sleeps without a time limit.</param>
+internal sealed partial class ThreadParker(SocketPoller? sockets = null)
 {
     private const int Asleep = -1;
     private const int Awake = 0;
@@ -31,13 +32,20 @@ internal sealed partial class ThreadParker
     // Pinned, because the kernel identifies the word by its address.
     private readonly int[] _state = GC.AllocateArray<int>(1, pinned: true);
     private readonly AutoResetEvent? _substitute = Call == 0 ? new AutoResetEvent(initialState: false) : null;
+    private volatile Epoll? _polled;
 
     /// <summary>Sleeps until <see cref="Wake"/> is called or the time is over; may return early. Only one thread may call it.</summary>
     public void Sleep(TimeSpan time)
     {
+        Epoll? polled = _polled = time == Timeout.InfiniteTimeSpan ? sockets?.OfReplicas : null;
+        int events = 0;
         if (Interlocked.Decrement(ref _state[0]) == Asleep)
         {
-            if (_substitute is not null)
+            if (polled is not null)
+            {
+                events = polled.Wait(blocks: true);
+            }
+            else if (_substitute is not null)
             {
                 _substitute.WaitOne(time);
             }
@@ -55,6 +63,10 @@ internal sealed partial class ThreadParker
         }
 
         Interlocked.Exchange(ref _state[0], Awake);
+        if (polled is not null)
+        {
+            sockets!.Serve(polled, events);
+        }
     }
 
     /// <summary>Wakes the thread, or skips its next sleep. Thread-safe; makes a system call only if the thread sleeps.</summary>
@@ -62,7 +74,11 @@ internal sealed partial class ThreadParker
     {
         if (!WakeBatch.TryAdd(this) && Interlocked.Exchange(ref _state[0], Woken) == Asleep)
         {
-            if (_substitute is not null)
+            if (_polled is { } polled)
+            {
+                polled.Wake();
+            }
+            else if (_substitute is not null)
             {
                 _substitute.Set();
             }

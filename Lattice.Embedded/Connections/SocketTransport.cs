@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Core.Threading;
 using Lattice.Grains.Abstractions.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Networking.Shared;
@@ -14,10 +16,11 @@ namespace Lattice.Embedded.Connections;
 /// TCP transport for Orleans. It replaces Orleans' own transport, which reads 4 KiB at a time, polls for data before each read,
 /// and hands the data to another thread.
 /// </summary>
-internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> options, ILogger<SocketTransport> logger)
-    : IConnectionListenerFactory,
-        IConnectionFactory,
-        IDisposable
+internal sealed partial class SocketTransport(
+    IOptions<SocketConnectionOptions> options,
+    SocketPoller poller,
+    ILogger<SocketTransport> logger
+) : IConnectionListenerFactory, IConnectionFactory, IDisposable
 {
     private readonly ConcurrentDictionary<Listener, bool> _listeners = new();
     private readonly ConcurrentDictionary<SocketConnection, bool> _connections = new();
@@ -25,6 +28,7 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
     /// <summary>Registers the transport for the silo port, the gateway and connections to other silos.</summary>
     public static void Use(IServiceCollection services)
     {
+        services.TryAddSingleton<SocketPoller>();
         foreach (
             ServiceDescriptor orleans in services
                 .Where(s => s.ServiceType == typeof(IConnectionListenerFactory) || s.ServiceType == typeof(IConnectionFactory))
@@ -37,6 +41,10 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
             );
         }
     }
+
+    /// <summary>Lets the thread of the replicas read an accepted connection from now on. Its reader must not block.</summary>
+    public static void MarkUrgent(ConnectionContext connection) =>
+        (connection.Features.Get<NetworkStream>() as PolledSocket)?.IsUrgent = true;
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -54,7 +62,7 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
         try
         {
             await socket.ConnectAsync(endpoint, cancellationToken).ConfigureAwait(false);
-            return Connection(socket);
+            return Connection(socket, new NetworkStream(socket));
         }
         catch
         {
@@ -80,13 +88,23 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
         }
     }
 
-    private SocketConnection Connection(Socket socket)
+    private SocketConnection Accepted(Socket socket) => Connection(socket, poller.Open(socket));
+
+    private SocketConnection Connection(Socket socket, NetworkStream stream)
     {
-        SetOptions(socket);
-        var connection = new SocketConnection(socket);
-        _connections.TryAdd(connection, true);
-        connection.ConnectionClosed.Register(() => _connections.TryRemove(connection, out _));
-        return connection;
+        try
+        {
+            SetOptions(socket);
+            var connection = new SocketConnection(socket, stream);
+            _connections.TryAdd(connection, true);
+            connection.ConnectionClosed.Register(() => _connections.TryRemove(connection, out _));
+            return connection;
+        }
+        catch
+        {
+            stream.Dispose();
+            throw;
+        }
     }
 
     private void SetOptions(Socket socket)
@@ -179,7 +197,7 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
 
                 try
                 {
-                    return _transport.Connection(socket);
+                    return _transport.Accepted(socket);
                 }
                 catch (Exception e) when (e is SocketException or IOException)
                 {

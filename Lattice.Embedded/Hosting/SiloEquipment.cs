@@ -4,6 +4,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
+using Lattice.Core.Threading;
 using Lattice.Core.Tracing;
 using Lattice.Embedded.Connections;
 using Lattice.Embedded.Peers;
@@ -22,6 +23,7 @@ internal sealed class SiloEquipment(
     IReplicaTransport transport,
     LamportClock lamport,
     LatticeMeter meter,
+    SocketPoller sockets,
     StartReporter start,
     ILoggerFactory loggers,
     IServiceProvider services
@@ -46,6 +48,7 @@ internal sealed class SiloEquipment(
             meter
         )
         {
+            Sockets = sockets,
             Progress = (step, bytes) => start.Report(step, bytes, TellPeers),
         };
 

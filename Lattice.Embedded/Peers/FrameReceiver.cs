@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Lattice.Embedded.Connections;
 using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Calls;
 using Lattice.Node.Peers;
@@ -21,6 +22,7 @@ internal sealed class FrameReceiver(IPeerListener listener) : IConnectionMiddlew
             return;
         }
 
+        SocketTransport.MarkUrgent(context);
         try
         {
             await listener.ServeAsync(context.Transport, isGreeted, context.RemoteEndPoint).ConfigureAwait(false);

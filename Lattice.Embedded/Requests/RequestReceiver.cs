@@ -61,6 +61,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             return;
         }
 
+        SocketTransport.MarkUrgent(context);
         Interlocked.Increment(ref _open);
         try
         {

@@ -1,12 +1,14 @@
 using Lattice.Etcd.Mvcc;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Keys;
 
 /// <summary>The watchers of a node by range. Callers hold the lock of the key space.</summary>
 internal sealed class WatchIndex
 {
-    private readonly Dictionary<EtcdRange, HashSet<Watcher>> _keys = [];
-    private readonly Dictionary<EtcdRange, HashSet<Watcher>> _ranges = [];
+    // By the prefix that all keys of a range have, so that a change meets only the ranges that may contain it.
+    private readonly Dictionary<ByteString, Dictionary<EtcdRange, HashSet<Watcher>>> _byPrefix = new(KeyComparer.Instance);
+    private readonly Dictionary<int, long> _prefixLengths = [];
 
     public int Count { get; private set; }
 
@@ -14,12 +16,18 @@ internal sealed class WatchIndex
 
     public void Add(Watcher watcher)
     {
-        Dictionary<EtcdRange, HashSet<Watcher>> table = watcher.Range.IsSingle ? _keys : _ranges;
-        if (!table.TryGetValue(watcher.Range, out HashSet<Watcher>? watchers))
+        ByteString prefix = watcher.Range.CommonPrefix;
+        if (!_byPrefix.TryGetValue(prefix, out Dictionary<EtcdRange, HashSet<Watcher>>? ranges))
         {
-            table[watcher.Range] = watchers = [];
+            _byPrefix[prefix] = ranges = [];
         }
 
+        if (!ranges.TryGetValue(watcher.Range, out HashSet<Watcher>? watchers))
+        {
+            ranges[watcher.Range] = watchers = [];
+        }
+
+        _prefixLengths.AddOrRemove(prefix.Length, 1);
         watchers.Add(watcher);
         Count++;
         Added.Pulse();
@@ -27,19 +35,26 @@ internal sealed class WatchIndex
 
     public void Remove(Watcher watcher)
     {
-        Dictionary<EtcdRange, HashSet<Watcher>> table = watcher.Range.IsSingle ? _keys : _ranges;
-        table[watcher.Range].Remove(watcher);
+        ByteString prefix = watcher.Range.CommonPrefix;
+        Dictionary<EtcdRange, HashSet<Watcher>> ranges = _byPrefix[prefix];
+        ranges[watcher.Range].Remove(watcher);
+        _prefixLengths.AddOrRemove(prefix.Length, -1);
         Count--;
-        if (table[watcher.Range].Count == 0)
+        if (ranges[watcher.Range].Count == 0)
         {
-            table.Remove(watcher.Range);
+            ranges.Remove(watcher.Range);
+        }
+
+        if (ranges.Count == 0)
+        {
+            _byPrefix.Remove(prefix);
         }
     }
 
     /// <summary>Fails all streams, because the history that they have seen may not continue.</summary>
     public void Reset()
     {
-        foreach (Watcher watcher in _keys.Values.Concat(_ranges.Values).SelectMany(watchers => watchers))
+        foreach (Watcher watcher in _byPrefix.Values.SelectMany(ranges => ranges.Values).SelectMany(watchers => watchers))
         {
             watcher.Session.Fail();
         }
@@ -64,17 +79,9 @@ internal sealed class WatchIndex
                 return;
             }
 
-            if (_keys.TryGetValue(new EtcdRange(change.Current.Key, ByteString.Empty), out HashSet<Watcher>? ofKey))
+            foreach (HashSet<Watcher> watchers in WatchersOf(change.Current.Key))
             {
-                ChangesOf(ofKey).Add(change);
-            }
-
-            foreach ((EtcdRange range, HashSet<Watcher> watchers) in _ranges)
-            {
-                if (range.Contains(change.Current.Key))
-                {
-                    ChangesOf(watchers).Add(change);
-                }
+                ChangesOf(watchers).Add(change);
             }
         }
 
@@ -90,4 +97,13 @@ internal sealed class WatchIndex
         List<Change> ChangesOf(HashSet<Watcher> watchers) =>
             matches.TryGetValue(watchers, out List<Change>? list) ? list : matches[watchers] = [];
     }
+
+    private IEnumerable<HashSet<Watcher>> WatchersOf(ByteString key) =>
+        from length in _prefixLengths.Keys
+        where length <= key.Length
+        let ranges = _byPrefix.GetValueOrDefault(UnsafeByteOperations.UnsafeWrap(key.Memory[..length]))
+        where ranges is not null
+        from range in ranges
+        where range.Key.Contains(key)
+        select range.Value;
 }

@@ -5,8 +5,14 @@ namespace Lattice.Etcd.Mvcc;
 /// <summary>Counts, filters, sorts and limits the keys of a range.</summary>
 internal static class RangeQuery
 {
-    public static RangeResponse Execute(RangeRequest request, IEnumerable<KeyValue> range)
+    public static RangeResponse Execute(RangeRequest request, VersionIndex index, long revision)
     {
+        var range = new EtcdRange(request.Key, request.RangeEnd);
+        if (request.CountOnly)
+        {
+            return new RangeResponse { Count = index.CountKeys(range, revision) };
+        }
+
         long limit = request.Limit > 0 ? request.Limit : long.MaxValue;
         bool hasFilter = (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
         bool isSorted = request.SortTarget != SortTarget.Key || request.SortOrder == SortOrder.Descend;
@@ -15,10 +21,16 @@ internal static class RangeQuery
         bool needsAll = isSorted && (hasFilter || request.SortOrder != SortOrder.None);
         var response = new RangeResponse();
         var found = new List<KeyValue>();
-        foreach (KeyValue version in range)
+        foreach (KeyValue version in index.Range(range, revision))
         {
+            if (!needsAll && found.Count > limit)
+            {
+                response.Count = index.CountKeys(range, revision);
+                break;
+            }
+
             response.Count++;
-            if (!request.CountOnly && (needsAll || found.Count <= limit) && Matches(request, version))
+            if (Matches(request, version))
             {
                 found.Add(version.Checked());
             }

@@ -89,7 +89,7 @@ internal sealed class Transaction(Store store, StoreState start, long maxRespons
     {
         CheckRevision(request.Revision);
         long revision = request.Revision > 0 ? request.Revision : Revision;
-        RangeResponse response = RangeQuery.Execute(request, store.Index.Range(new EtcdRange(request.Key, request.RangeEnd), revision));
+        RangeResponse response = RangeQuery.Execute(request, store.Index, revision);
         response.Header = Header;
         foreach (KeyValue version in response.Kvs)
         {

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Lattice.Etcd.Mvcc;
 
 /// <summary>A version of a key, and the key at the revision before.</summary>
@@ -12,6 +14,9 @@ internal sealed class VersionIndex
 
     private readonly Dictionary<ByteString, History> _versions = new(KeyComparer.Instance);
     private readonly SortedSet<History> _keys = new(Comparer<History>.Create(static (a, b) => a.Key.Span.SequenceCompareTo(b.Key.Span)));
+
+    // The keys that exist. Unlike a SortedSet, this tree knows their positions.
+    private readonly ImmutableSortedSet<ByteString>.Builder _existing = ImmutableSortedSet.CreateBuilder(KeyComparer.Instance);
     private readonly Dictionary<long, SortedSet<ByteString>> _leased = [];
     private readonly List<Change> _changes = [];
     private readonly PrefixSizes _prefixes = new();
@@ -22,7 +27,7 @@ internal sealed class VersionIndex
     public long Bytes { get; private set; }
 
     /// <summary>Number of keys that exist.</summary>
-    public long Keys { get; private set; }
+    public long Keys => _existing.Count;
 
     /// <summary>Sum of the hashes of the keys that exist.</summary>
     public ulong Digest { get; private set; }
@@ -40,6 +45,23 @@ internal sealed class VersionIndex
         }
 
         return KeysFrom(range.Key).TakeWhile(key => range.Contains(key.Key)).Select(key => key.At(revision)).OfType<KeyValue>();
+    }
+
+    /// <summary>Returns the length of <see cref="Range"/>. It reads the range or the later changes, whichever are fewer.</summary>
+    public long CountKeys(EtcdRange range, long revision)
+    {
+        int existing = range.IsSingle ? 0 : (range.IsUnbounded ? _existing.Count : KeysBefore(range.End)) - KeysBefore(range.Key);
+        int firstLater = PositionOf(revision + 1);
+        if (existing <= _changes.Count - firstLater)
+        {
+            return Range(range, revision).LongCount();
+        }
+
+        IEnumerable<KeyValue> later = _changes.Skip(firstLater).Select(change => change.Current).Where(next => range.Contains(next.Key));
+        return existing + later.Count(IsDeletion) - later.Count(IsCreation);
+
+        static bool IsDeletion(KeyValue version) => version.Version == 0;
+        static bool IsCreation(KeyValue version) => version.Version == 1;
     }
 
     /// <summary>Returns the part of <see cref="Bytes"/> that belongs to the keys with a prefix.</summary>
@@ -139,6 +161,8 @@ internal sealed class VersionIndex
         return low;
     }
 
+    private int KeysBefore(ByteString key) => _existing.IndexOf(key) is var position and >= 0 ? position : ~_existing.IndexOf(key);
+
     private void Count(ByteString key, long bytes)
     {
         Bytes += bytes;
@@ -178,7 +202,11 @@ internal sealed class VersionIndex
 
     private void Replace(KeyValue? before, KeyValue? after)
     {
-        Keys += (after?.Version > 0 ? 1 : 0) - (before?.Version > 0 ? 1 : 0);
+        if (after?.Version > 0 != before?.Version > 0)
+        {
+            _ = after?.Version > 0 ? _existing.Add(after.Key) : _existing.Remove(before!.Key);
+        }
+
         Digest += (after?.Version > 0 ? after.Hash : 0) - (before?.Version > 0 ? before.Hash : 0);
         if (before?.Lease == after?.Lease)
         {

@@ -12,16 +12,20 @@ internal sealed class SocketConnection : DefaultConnectionContext, IConnectionSo
 {
     private readonly CancellationTokenSource _closed = new();
     private readonly Socket _socket;
+    private readonly NetworkStream _stream;
 
     /// <summary>Creates a connection over a connected socket and takes ownership of it.</summary>
-    public SocketConnection(Socket socket)
+    /// <param name="socket">The socket.</param>
+    /// <param name="stream">Reads and writes it; null: one of .NET.</param>
+    public SocketConnection(Socket socket, NetworkStream? stream = null)
         : base(Guid.NewGuid().ToString("N"))
     {
-        _socket = socket;
+        (_socket, _stream) = (socket, stream ?? new NetworkStream(socket));
         (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);
-        Transport = DuplexPipe.Of(new NetworkStream(socket), useZeroByteReads: true);
+        Features.Set(_stream);
+        Transport = DuplexPipe.Of(_stream, useZeroByteReads: true);
     }
 
     /// <inheritdoc/>
@@ -40,6 +44,7 @@ internal sealed class SocketConnection : DefaultConnectionContext, IConnectionSo
     private void Close()
     {
         _socket.Dispose();
+        _stream.Dispose();
 
         // Asynchronous, so that callbacks of the token run on another thread.
         _ = _closed.CancelAsync();

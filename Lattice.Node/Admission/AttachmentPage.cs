@@ -107,21 +107,6 @@ internal static class AttachmentPage
     private static byte[] Encode(ulong applied, ScanResult page, KeyRanges readable)
     {
         ScannedRecord[] visible = [.. page.Records.Where(found => IsOfReadableKey(found.Key.Span, readable))];
-        var writer = new WireWriter();
-        writer.U8(QueryBatch.Version);
-        writer.U64(applied);
-        writer.U32(1);
-        writer.U32((uint)visible.Length);
-        foreach (ScannedRecord found in visible)
-        {
-            writer.Bytes16(found.Key.Span);
-            writer.U8(1);
-            writer.U64(found.Record.Revision);
-            writer.U64(0);
-            writer.Bytes32([]);
-        }
-
-        writer.Bytes16(NextStart(page.Next.Span, readable));
-        return writer.ToArray();
+        return QueryBatch.EncodeKeys(applied, visible, NextStart(page.Next.Span, readable));
     }
 }

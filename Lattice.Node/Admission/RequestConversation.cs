@@ -70,6 +70,7 @@ internal sealed class RequestConversation(IClientConnection connection, RequestP
             _input.AdvanceTo(buffer.Start, isWhole ? buffer.Start : buffer.End);
             if (isWhole)
             {
+                await SocketPoller.LeaveAsync();
                 return IsAuthorized(RequestFrame.Read(frame));
             }
 
@@ -122,6 +123,7 @@ internal sealed class RequestConversation(IClientConnection connection, RequestP
                     throw new InvalidDataException("it sent a second greeting");
                 }
 
+                await SocketPoller.LeaveAsync();
                 await _outbox.WaitForCapacityAsync().ConfigureAwait(false);
                 if (_outbox.HasEnded)
                 {

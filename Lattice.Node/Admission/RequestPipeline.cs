@@ -103,8 +103,18 @@ internal sealed class RequestPipeline(
             ? RoutePageAsync(client, request, batch)
             : SendAsync(client, request, batch);
 
-    private ValueTask<ShardReply> RoutePageAsync(Requester client, RequestFrame request, ShardRequest page) =>
-        pages.ReadAsync(page, admitted => SendAsync(client, request, admitted), client.Left);
+    private async ValueTask<ShardReply> RoutePageAsync(Requester client, RequestFrame request, ShardRequest page)
+    {
+        ShardReply reply = await pages.ReadAsync(page, admitted => SendAsync(client, request, admitted), client.Left).ConfigureAwait(false);
+        return reply.Status == ShardStatus.Ok && page.Payload.Span[^1] == PageQuery.EndsOnly
+            ? new ShardReply
+            {
+                Status = ShardStatus.Ok,
+                Payload = PageQuery.EndsOf(reply.Payload),
+                Leader = reply.Leader,
+            }
+            : reply;
+    }
 
     private ValueTask<ShardReply> SendAsync(Requester client, RequestFrame request, ShardRequest batch) =>
         request.Kind == RequestKind.Write

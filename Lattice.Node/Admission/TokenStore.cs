@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Lattice.Core.Catalog;
+using Lattice.Core.Threading;
 using Lattice.Grains.Access;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
@@ -158,7 +159,8 @@ public sealed partial class TokenStore
 
     private Reading Latest()
     {
-        bool isFileChanged = _file.HasChanged();
+        // A thread of the replicas must not wait for a disk. The periodic check of the file notices the change then.
+        bool isFileChanged = !SocketPoller.IsServing && _file.HasChanged();
         Reading known = _known;
         bool isCurrent = !isFileChanged && ReferenceEquals(_replicated(), known.Cluster) && _withdrawn() == known.Withdrawn;
         return isCurrent ? known : Renew(isFileChanged);

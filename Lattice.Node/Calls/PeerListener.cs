@@ -4,6 +4,7 @@ using System.Net;
 using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Threading;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
@@ -68,6 +69,7 @@ internal sealed partial class PeerListener(
             return false;
         }
 
+        await SocketPoller.LeaveAsync();
         PeerGreeting greeting = PeerGreeting.Decode(frame);
         string? problem = peers.Check(greeting)
             ?? await duplicates.CheckAsync(greeting).ConfigureAwait(false)
@@ -81,6 +83,7 @@ internal sealed partial class PeerListener(
         peers.Accept(greeting);
         if (greeting.Asks && await FrameStream.TakeOneAsync(input, MaxRequestBytes).ConfigureAwait(false) is { } request)
         {
+            await SocketPoller.LeaveAsync();
             FrameStream.Write(connection.Output, await AnswerAsync(greeting, request).ConfigureAwait(false));
             await connection.Output.FlushAsync().ConfigureAwait(false);
         }

@@ -27,7 +27,11 @@ public sealed class IndexLookup<TState, TValue>
     /// <param name="cancellation">Ends the lookup.</param>
     /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
     public IAsyncEnumerable<StoredState<TState>> FindAsync(TValue value, string? after = null, CancellationToken cancellation = default) =>
-        new IndexReader<TState>(_monitor).ReadAfterAsync(_monitor.Index.EntriesOf(Require(_encoding.Encode(value))), after, cancellation);
+        new IndexReader<TState>(_monitor) { IsUniqueValue = _monitor.Index.Definition.IsUnique }.ReadAfterAsync(
+            _monitor.Index.EntriesOf(Require(_encoding.Encode(value))),
+            after,
+            cancellation
+        );
 
     /// <summary>Finds the states whose values are in a range.</summary>
     /// <param name="from">The least value, also in a descending index.</param>

@@ -229,9 +229,9 @@ internal sealed class ClassRegistry : IDisposable
         return true;
     }
 
-    private static void RequireNone(IReadOnlyCollection<string> conflicts)
+    private static void RequireNone(string[] conflicts)
     {
-        if (conflicts.Count > 0)
+        if (conflicts is not [])
         {
             throw new OrleansConfigurationException(
                 $"The stored classes have changed in a way that needs a decision. Nothing was changed.\n{string.Join('\n', conflicts)}"

@@ -76,6 +76,9 @@ internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : I
     public IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation) =>
         MarkIfNoCaller(ILimitedScans.Of(inner, range, wanted, keysOnly, cancellation));
 
+    public IAsyncEnumerable<ScannedRecord> ScanEndsAsync(KeyRange range, CancellationToken cancellation) =>
+        MarkIfNoCaller(ILimitedScans.EndsOf(inner, range, cancellation));
+
     public IAsyncEnumerable<Change> WatchAsync(
         KeyRange range,
         WatchToken? after = null,

@@ -3,18 +3,23 @@ using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Recipes;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.States;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Orleans.Indexes;
 
 /// <summary>Reads the states that a range of entries names.</summary>
 internal sealed class IndexReader<TState>(IndexMonitor monitor)
 {
-    // The states of this many entries are read concurrently.
-    private const int PageSize = 64;
+    // The states of this many entries are read concurrently. A caller that shows a page needs no more.
+    private const int PageSize = 32;
 
     private readonly StateIndex _index = monitor.Index;
+
+    /// <summary>Whether the range has the entry of one value of a unique index.</summary>
+    public bool IsUniqueValue { get; init; }
 
     /// <summary>A position has a checksum of the index and its function, and then the end of an entry's key.</summary>
     /// <exception cref="ArgumentException">The position is not of this index.</exception>
@@ -45,9 +50,34 @@ internal sealed class IndexReader<TState>(IndexMonitor monitor)
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        await monitor.RequireCompleteAsync(cancellation).ConfigureAwait(false);
         ILatticeClient lattice = await _index.States.ConnectAsync().ConfigureAwait(false);
-        IAsyncEnumerable<ScannedRecord> entries = lattice.ScanAsync(range.From, range.To, cancellation: cancellation);
+        IAsyncEnumerable<ScannedRecord> entries = ILimitedScans.Of(lattice, range, PageSize, keysOnly: false, cancellation);
+
+        // The one owner of a unique value proves itself, so only a miss needs an entry that was read after the progress.
+        Task<ScannedRecord[]>? early = IsUniqueValue ? entries.ToArrayAsync(cancellation).AsTask() : null;
+        TaskWaits.Observe(early);
+        await monitor.RequireCompleteAsync(cancellation).ConfigureAwait(false);
+        if (early is not null)
+        {
+            ScannedRecord[] read = await early.ConfigureAwait(false);
+            await foreach (var owner in ReadOwnersAsync(read.ToAsyncEnumerable(), cancellation).ConfigureAwait(false))
+            {
+                yield return owner;
+                yield break;
+            }
+        }
+
+        await foreach (var owner in ReadOwnersAsync(entries, cancellation).ConfigureAwait(false))
+        {
+            yield return owner;
+        }
+    }
+
+    private async IAsyncEnumerable<(ReadOnlyMemory<byte> Entry, StoredState<TState> State)> ReadOwnersAsync(
+        IAsyncEnumerable<ScannedRecord> entries,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
         await foreach (ScannedRecord[] page in entries.Chunk(PageSize).ConfigureAwait(false))
         {
             ReadState?[] owners = await Task.WhenAll(page.Select(entry => _index.ReadOwnerAsync(entry.Record, cancellation)))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.Recipes;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.States;
@@ -64,7 +65,10 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
     }
 
     /// <summary>Lists the appends that end after a version, up to the head. A restore may have undone some of them.</summary>
-    public async IAsyncEnumerable<StoredAppend> ScanAsync(JournalHead head, int after)
+    /// <param name="head">The head.</param>
+    /// <param name="after">The version.</param>
+    /// <param name="wanted">The number of appends that are fetched first; 0: a full page.</param>
+    public async IAsyncEnumerable<StoredAppend> ScanAsync(JournalHead head, int after, int wanted = 0)
     {
         if (after >= head.Version)
         {
@@ -72,8 +76,9 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
         }
 
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        var range = new KeyRange(EventsOf(head, after + 1L), EventsOf(head, head.Version + 1L));
         await foreach (
-            ScannedRecord found in lattice.ScanAsync(EventsOf(head, after + 1L), EventsOf(head, head.Version + 1L)).ConfigureAwait(false)
+            ScannedRecord found in ILimitedScans.Of(lattice, range, (uint)wanted, keysOnly: false, default).ConfigureAwait(false)
         )
         {
             yield return new StoredAppend(Parse(found.KeyText[(found.KeyText.LastIndexOf('/') + 1)..]), found);

@@ -227,12 +227,11 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         _hasLoaded = true;
         if (head != _head)
         {
-            (TView view, AppendChain chain) = await FindStartAsync(head).ConfigureAwait(true);
-            await reader.ReadAsync(chain, chain.Start, head.Version, next => Apply(view, next)).ConfigureAwait(true);
+            (TView view, AppendChain chain) = await ComputeAsync(head).ConfigureAwait(true);
 
             // A grain that is only read would otherwise never replace a snapshot that it had to ignore.
             _snapshotVersion = await SaveSnapshotIfDueAsync(head, view, chain.Start).ConfigureAwait(true);
-            (_view, _head, _retrieved) = (view, head, null);
+            (_view, _head, _retrieved) = (view, head, chain.Ends is null ? chain : null);
         }
 
         return true;
@@ -245,6 +244,20 @@ internal sealed class JournalAdaptor<TView, TEvent>(
             (HasJournal: false, ContinueLogStorage: false) => former.WarnIfItHasEventsAsync(),
             _ => Task.CompletedTask,
         };
+
+    /// <summary>Returns the state at a head, and the appends that were applied to its snapshot or to the initial state.</summary>
+    private async Task<(TView View, AppendChain Applied)> ComputeAsync(JournalHead head)
+    {
+        (int version, TView first) = await snapshots.TryLoadAsync(head).ConfigureAwait(true) ?? (0, InitialState);
+        if (await reader.TryReadInOnePassAsync(head, version, next => Apply(first, next)).ConfigureAwait(true) is { } unbroken)
+        {
+            return (first, unbroken);
+        }
+
+        (TView view, AppendChain chain) = await FindStartAsync(head).ConfigureAwait(true);
+        await reader.ReadAsync(chain, chain.Start, head.Version, next => Apply(view, next)).ConfigureAwait(true);
+        return (view, chain);
+    }
 
     /// <summary>Returns the snapshot or else the initial state, and the appends that follow it.</summary>
     private async Task<(TView View, AppendChain Later)> FindStartAsync(JournalHead head)

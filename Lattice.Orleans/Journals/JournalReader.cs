@@ -6,10 +6,12 @@ namespace Lattice.Orleans.Journals;
 /// <summary>The appends that lead to a head.</summary>
 /// <param name="Head">The head.</param>
 /// <param name="Start">The version before the first of them.</param>
-/// <param name="Ends">The last version of each.</param>
-internal sealed record AppendChain(JournalHead Head, int Start, HashSet<int> Ends)
+/// <param name="Ends">The last version of each; null if no other append lies between them.</param>
+internal sealed record AppendChain(JournalHead Head, int Start, HashSet<int>? Ends)
 {
     public bool Covers(int after, int end) => Start <= after && end <= Head.Version;
+
+    public bool Has(StoredAppend append) => Ends?.Contains(append.End) != false;
 }
 
 /// <summary>
@@ -19,6 +21,37 @@ internal sealed record AppendChain(JournalHead Head, int Start, HashSet<int> End
 /// </summary>
 internal sealed class JournalReader<TEvent>(GrainJournal journal, StateSerializer serializer, GrainId grain)
 {
+    /// <summary>
+    /// Passes all events after a version to an action, and reads each once. That succeeds unless a restore has left other appends, or one
+    /// is missing or unreadable. Then it returns null, and the action may have got undone events.
+    /// </summary>
+    public async Task<AppendChain?> TryReadInOnePassAsync(JournalHead head, int after, Action<TEvent> take)
+    {
+        int version = after;
+        await foreach (StoredAppend append in journal.ScanAsync(head, after).ConfigureAwait(true))
+        {
+            List<TEvent> events;
+            try
+            {
+                events = await ReadAsync(append).ConfigureAwait(true);
+            }
+            catch (Exception e) when (e is not LatticeException)
+            {
+                return null;
+            }
+
+            if (append.End - events.Count != version)
+            {
+                return null;
+            }
+
+            events.ForEach(take);
+            version = append.End;
+        }
+
+        return version == head.Version ? new AppendChain(head, after, Ends: null) : null;
+    }
+
     /// <summary>Finds the appends with the events after a version.</summary>
     /// <exception cref="InvalidOperationException">One of them is missing or unreadable.</exception>
     public async Task<AppendChain> FindChainAsync(JournalHead head, int after)
@@ -64,7 +97,7 @@ internal sealed class JournalReader<TEvent>(GrainJournal journal, StateSerialize
     {
         int version = after;
         await foreach (
-            StoredAppend append in journal.ScanAsync(chain.Head, after).Where(a => chain.Ends.Contains(a.End)).ConfigureAwait(true)
+            StoredAppend append in journal.ScanAsync(chain.Head, after, wanted: end - after).Where(chain.Has).ConfigureAwait(true)
         )
         {
             List<TEvent> events = await ReadAsync(append).ConfigureAwait(true);

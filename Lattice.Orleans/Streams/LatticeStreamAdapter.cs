@@ -70,6 +70,9 @@ internal sealed class LatticeStreamAdapter : IQueueAdapterFactory, IQueueAdapter
 
     public SerializerSessionPool Sessions => _services.GetRequiredService<SerializerSessionPool>();
 
+    /// <summary>How often Orleans' agents ask for events.</summary>
+    public TimeSpan PollingPeriod => _services.GetOptionsByName<StreamPullingAgentOptions>(Name).GetQueueMsgsTimerPeriod;
+
     public QueueLayout Layout { get; }
 
     public ClassRegistry Classes { get; }

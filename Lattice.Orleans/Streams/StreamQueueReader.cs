@@ -36,7 +36,7 @@ internal partial class StreamQueueReader(
     QueueLimits limits,
     FormerExpiry expiry,
     ILogger<StreamQueueReader> logger
-) : IQueueAdapterReceiver
+) : IQueueAdapterReceiver, IDisposable
 {
     private const int MaxEventsPerRead = 128;
     private const int MaxBytesPerRead = 4 << 20;
@@ -47,6 +47,10 @@ internal partial class StreamQueueReader(
     // A node that has lost its peers does not learn of new events. Its clients ask the leader after this time.
     private static readonly TimeSpan LongestLocalPolling = TimeSpan.FromSeconds(2);
 
+    // The same for a queue without events, while its watch works.
+    private static readonly TimeSpan LongestIdleness = TimeSpan.FromSeconds(12);
+
+    private readonly QueueWatch _watch = new();
     private readonly UnsettledEvents _unsettled = new();
     private readonly EventDecoder _decoder = new(streams);
     private readonly FailedEvents _failures = new(queue, streams.Layout.Options, streams.Layout.Time, logger);
@@ -59,6 +63,11 @@ internal partial class StreamQueueReader(
     // The position, as this reader last saw it.
     private LatticeRecord? _stored;
     private long? _polledLeader;
+
+    // The number of the last event, and the changes that the watch had seen before it was read.
+    private (long Number, long? Changes)? _end;
+    private long? _changesAtLeader;
+    private bool _isWatchStarted;
 
     // Bytes of the largest event of the last read. The next one may be as large.
     private int _largest = MaxBytesPerRead / MaxEventsPerRead;
@@ -88,6 +97,7 @@ internal partial class StreamQueueReader(
         try
         {
             List<IBatchContainer> read = await ReadAsync(maxCount, cancellationToken).ConfigureAwait(true);
+            StartWatchOnce();
             await (_agent?.PrepareAsync() ?? Task.CompletedTask).ConfigureAwait(true);
             return read;
         }
@@ -111,10 +121,16 @@ internal partial class StreamQueueReader(
     }
 
     /// <summary>
-    /// Does nothing. The cache may still have events, but Orleans has already ended their deliveries, so it cannot say which of them were
-    /// delivered. The next owner delivers all of them.
+    /// Deletes nothing. The cache may still have events, but Orleans has already ended their deliveries, so it cannot say which of them
+    /// were delivered. The next owner delivers all of them.
     /// </summary>
-    public Task Shutdown(TimeSpan timeout) => Task.CompletedTask;
+    public Task Shutdown(TimeSpan timeout)
+    {
+        Dispose();
+        return Task.CompletedTask;
+    }
+
+    public void Dispose() => _watch.Dispose();
 
     // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task<IList<IBatchContainer>> IQueueAdapterReceiver.GetQueueMessagesAsync(int maxCount) =>
@@ -122,6 +138,15 @@ internal partial class StreamQueueReader(
 
     Task IQueueAdapterReceiver.MessagesDeliveredAsync(IList<IBatchContainer> messages) =>
         MessagesDeliveredAsync(messages, CancellationToken.None);
+
+    private void StartWatchOnce()
+    {
+        if (_end is not null && !_isWatchStarted)
+        {
+            _isWatchStarted = true;
+            _watch.Start(agent, streams.PollingPeriod, Cursors.End, streams.Layout);
+        }
+    }
 
     private async Task<List<IBatchContainer>> ReadAsync(int maxCount, CancellationToken cancellation)
     {
@@ -259,20 +284,27 @@ internal partial class StreamQueueReader(
     }
 
     /// <summary>
-    /// Returns the number of the last event for this set. Mostly the nearest replica answers from its memory, so polling is cheap.
+    /// Returns the number of the last event for this set. Without a watch, mostly the nearest replica answers from its memory.
     /// </summary>
     private async Task<long> FindLastAsync(ILatticeClient lattice, CancellationToken cancellation)
     {
-        bool asksLeader = _polledLeader is not { } at || Time.GetElapsedTime(at) > LongestLocalPolling;
+        long? changes = _watch.Changes;
+        bool isIdle = changes is not null && changes == _changesAtLeader && _lastRead == _end?.Number && _unsettled.IsEmpty;
+        bool asksLeader = _polledLeader is not { } at || Time.GetElapsedTime(at) > (isIdle ? LongestIdleness : LongestLocalPolling);
         if (asksLeader)
         {
             await SynchronizeAsync(lattice).ConfigureAwait(false);
             await LookAfterQueueAsync(lattice, cancellation).ConfigureAwait(false);
-            _polledLeader = Time.GetTimestamp();
+            (_polledLeader, _changesAtLeader) = (Time.GetTimestamp(), changes);
         }
 
-        ReadConsistency consistency = asksLeader ? ReadConsistency.Linearizable : ReadConsistency.Local;
-        return StreamQueue.NumberOf(await lattice.GetAsync(Cursors.End, consistency, cancellation).ConfigureAwait(false));
+        if (asksLeader || changes is null || changes != _end?.Changes)
+        {
+            ReadConsistency consistency = asksLeader || changes is not null ? ReadConsistency.Linearizable : ReadConsistency.Local;
+            _end = (StreamQueue.NumberOf(await lattice.GetAsync(Cursors.End, consistency, cancellation).ConfigureAwait(false)), changes);
+        }
+
+        return _end.Value.Number;
     }
 
     private async Task LookAfterQueueAsync(ILatticeClient lattice, CancellationToken cancellation)

@@ -19,6 +19,8 @@ internal sealed class UnsettledEvents
     /// <summary>Those that wait for their deletion.</summary>
     public Queue<ReadEvent> Delivered { get; } = new();
 
+    public bool IsEmpty => _cached.Count + Failed.Count + Delivered.Count == 0;
+
     /// <summary>Whether the reader may take further events.</summary>
     public bool HasRoom => Failed.Count == 0 && _cachedBytes < MaxCachedBytes && Delivered.Count < MaxDelivered;
 

@@ -35,6 +35,10 @@ internal static class LeaseCommands
             );
     }
 
+    /// <summary>Whether some attachments are fewer than <see cref="Release"/> takes.</summary>
+    public static bool AreReleasedAtOnce(List<KeyRevision> attachments) =>
+        attachments.Count < MaxReleased && attachments.Sum(attachment => attachment.Key.Length) <= MaxReleasedKeyBytes;
+
     /// <summary>Deletes the first attachments of an ended lease, with the records that still belong to it.</summary>
     public static Command Release(IEnumerable<KeyRevision> attachments)
     {

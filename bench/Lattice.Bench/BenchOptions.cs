@@ -22,6 +22,8 @@ internal static class BenchOptions
     public static Option<int> FirstWarmUp() =>
         Positive("--first-warm-up", "Unmeasured seconds of load before the first round of each peer, for .NET's JIT compiler", 20);
 
+    public static Option<bool> Secured() => new("--secured") { Description = "Lattice with tokens and mutual TLS, etcd with mutual TLS" };
+
     public static Option<string> Binary() =>
         new("--lattice") { Description = "The published binary", DefaultValueFactory = _ => "artifacts/lattice/lattice" };
 

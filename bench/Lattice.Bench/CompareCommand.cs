@@ -34,6 +34,7 @@ internal static class CompareCommand
             DefaultValueFactory = _ => true,
         };
         var kill = new Option<bool>("--kill-leaders") { Description = "Instead of the workloads, kill and pause the leader in each round" };
+        var secured = BenchOptions.Secured();
         var binary = BenchOptions.Binary();
         var other = new Option<string?>("--other") { Description = $"Binary of the peer {LatticePeer.OtherName}; by default the same" };
         var otherMemory = new Option<int>("--other-memory-mb") { Description = $"memory_mb of the peer {LatticePeer.OtherName}" };
@@ -54,6 +55,7 @@ internal static class CompareCommand
             nodes,
             verify,
             kill,
+            secured,
             binary,
             other,
             otherMemory,
@@ -69,7 +71,10 @@ internal static class CompareCommand
                     parsed.GetValue(shards),
                     parsed.GetValue(verify),
                     parsed.GetValue(nodes)
-                );
+                )
+                {
+                    HasTls = parsed.GetValue(secured),
+                };
                 LatticeSetup otherSetup = setup with
                 {
                     Binary = Path.GetFullPath(parsed.GetValue(other) ?? setup.Binary),

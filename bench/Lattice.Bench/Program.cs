@@ -5,6 +5,8 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
 {
     ReportCommand.Create(),
     CompareCommand.Create(),
+    NewCommand.Create(),
+    WideCommand.Create(),
     StartCommand.Create(),
     RecipesCommand.Create(),
     EtcdWatchCommand.Create(),

@@ -8,7 +8,11 @@ namespace Lattice.Grains.Requests;
 /// <param name="To">Last key, exclusive; empty for no upper bound.</param>
 /// <param name="Limit">Maximum number of records; 0 for the limit of the server.</param>
 /// <param name="KeysOnly">Whether to omit the values.</param>
-public sealed record ScanPage(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, uint Limit, bool KeysOnly);
+public sealed record ScanPage(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, uint Limit, bool KeysOnly)
+{
+    /// <summary>Whether a node may leave out all keys except the <see cref="PageQuery.EndsOf"/> the page.</summary>
+    internal bool EndsOnly { get; init; }
+}
 
 /// <summary>A page of a scan.</summary>
 /// <param name="Records">Records in key order.</param>
@@ -76,7 +80,7 @@ public static class QueryBatch
         writer.Bytes16(page.To.Span);
         writer.U32(page.Limit);
         writer.U32(0);
-        writer.U8(page.KeysOnly ? (byte)1 : (byte)0);
+        writer.U8(page.EndsOnly ? PageQuery.EndsOnly : Convert.ToByte(page.KeysOnly));
         return batch;
     }
 
@@ -125,6 +129,27 @@ public static class QueryBatch
         writer.U32(Refused);
         writer.U16((ushort)reason);
         writer.Bytes16(System.Text.Encoding.UTF8.GetBytes(message));
+        return writer.ToArray();
+    }
+
+    /// <summary>Encodes the result of a scan without values and expiries.</summary>
+    internal static byte[] EncodeKeys(ulong applied, IReadOnlyList<ScannedRecord> records, ReadOnlySpan<byte> next)
+    {
+        var writer = new WireWriter();
+        writer.U8(Version);
+        writer.U64(applied);
+        writer.U32(1);
+        writer.U32((uint)records.Count);
+        foreach (ScannedRecord found in records)
+        {
+            writer.Bytes16(found.Key.Span);
+            writer.U8(1);
+            writer.U64(found.Record.Revision);
+            writer.U64(0);
+            writer.Bytes32([]);
+        }
+
+        writer.Bytes16(next);
         return writer.ToArray();
     }
 

@@ -18,7 +18,14 @@ internal sealed class GrainApplication : IAsyncDisposable
     private LatticeClient? _client;
     private IHost? _silo;
 
-    public GrainApplication(LatticeSetup setup) => _nodes = new LatticePeer(_folder.Path, setup);
+    /// <param name="setup">The nodes.</param>
+    /// <param name="servesAll">Whether they serve HTTP and etcd's API too.</param>
+    public GrainApplication(LatticeSetup setup, bool servesAll = false) =>
+        _nodes = new LatticePeer(_folder.Path, setup) { ServesHttp = servesAll, ServesEtcd = servesAll };
+
+    public LatticePeer Nodes => _nodes;
+
+    public LatticeClient Client => _client!;
 
     public IServiceProvider Services => _silo!.Services;
 

@@ -35,7 +35,7 @@ internal static class StoreClients
         name switch
         {
             LatticePeer.PeerName or LatticePeer.OtherName => new LatticePeer(folder, lattice) { Name = name },
-            EtcdPeer.PeerName => new EtcdPeer(folder),
+            EtcdPeer.PeerName => new EtcdPeer(folder, lattice.HasTls),
             LatticeEtcdPeer.PeerName => new LatticeEtcdPeer(folder, lattice),
             ValkeyPeer.PeerName => new ValkeyPeer(folder),
             RedisPeer.PeerName => new RedisPeer(folder),

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using Lattice.Core.Threading;
 using Lattice.Embedded.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -19,7 +20,8 @@ public sealed class SocketTransportTests
         using var log = new RecordedLog();
         using var loggers = new LoggerFactory([log]);
         var options = new SocketConnectionOptions { KeepAlive = true, KeepAliveRetryCount = -1 };
-        using var transport = new SocketTransport(Options.Create(options), loggers.CreateLogger<SocketTransport>());
+        using var poller = new SocketPoller();
+        using var transport = new SocketTransport(Options.Create(options), poller, loggers.CreateLogger<SocketTransport>());
         await using IConnectionListener listener = await transport.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
 
         await using ConnectionContext sender = await transport.ConnectAsync(listener.EndPoint);

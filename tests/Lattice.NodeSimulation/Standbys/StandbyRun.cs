@@ -1,6 +1,5 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
-using Lattice.Node.Standby;
 using Lattice.NodeSimulation.Archives;
 using Lattice.NodeSimulation.Operators;
 using Lattice.Simulation;

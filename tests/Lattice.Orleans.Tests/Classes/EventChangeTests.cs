@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Classes;

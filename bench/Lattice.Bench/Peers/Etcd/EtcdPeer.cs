@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Lattice.Bench.Peers.Etcd;
 
 /// <summary>Three local nodes of etcd (Debian package <c>etcd-server</c>).</summary>
-internal sealed class EtcdPeer(string folder) : IReplicatedPeer
+internal sealed class EtcdPeer(string folder, bool hasTls = false) : IReplicatedPeer
 {
     public const string PeerName = "etcd";
 
@@ -22,10 +22,15 @@ internal sealed class EtcdPeer(string folder) : IReplicatedPeer
 
     public string Description => "3 replicas, fsync before the acknowledgement, linearizable reads; one gRPC connection to each node";
 
-    public string Address => string.Join(',', Enumerable.Range(1, Nodes).Select(ClientUrl));
+    public string Address => string.Join(',', Enumerable.Range(1, Nodes).Select(ClientUrl)) + (hasTls ? $"#{Tls.Folder}" : "");
+
+    private Certificates Tls => new(Path.Combine(folder, "etcd-tls"));
+
+    private string Scheme => hasTls ? "https" : "http";
 
     public async Task StartAsync(CancellationToken cancellation)
     {
+        Tls.Create();
         for (int node = 1; node <= Nodes; node++)
         {
             StartNode(node, "new");
@@ -88,9 +93,20 @@ internal sealed class EtcdPeer(string folder) : IReplicatedPeer
         await _processes.DisposeAsync().ConfigureAwait(false);
     }
 
-    private string ClientUrl(int node) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{_ports[(2 * node) - 2]}");
+    private string ClientUrl(int node) => string.Create(CultureInfo.InvariantCulture, $"{Scheme}://127.0.0.1:{_ports[(2 * node) - 2]}");
 
-    private string PeerUrl(int node) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{_ports[(2 * node) - 1]}");
+    private string PeerUrl(int node) => string.Create(CultureInfo.InvariantCulture, $"{Scheme}://127.0.0.1:{_ports[(2 * node) - 1]}");
+
+    private string[] TlsOptions(string prefix) =>
+        hasTls
+            ?
+            [
+                $"--{prefix}cert-file={Tls.Certificate}",
+                $"--{prefix}key-file={Tls.Key}",
+                $"--{prefix}trusted-ca-file={Tls.Authority}",
+                $"--{prefix}client-cert-auth",
+            ]
+            : [];
 
     private void StartNode(int node, string state)
     {
@@ -120,6 +136,8 @@ internal sealed class EtcdPeer(string folder) : IReplicatedPeer
                     "error",
                     "--quota-backend-bytes",
                     QuotaBytes.ToString(CultureInfo.InvariantCulture),
+                    .. TlsOptions(prefix: ""),
+                    .. TlsOptions(prefix: "peer-"),
                 ]
             ),
             "Install the Debian package etcd-server."

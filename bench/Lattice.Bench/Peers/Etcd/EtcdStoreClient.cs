@@ -11,10 +11,12 @@ internal sealed class EtcdStoreClient : IOrderedClient
     private readonly List<KV.KVClient> _clients;
     private int _next;
 
-    /// <summary>Connects to the nodes at these comma-separated addresses.</summary>
+    /// <summary>Connects to the nodes at these comma-separated addresses. A folder with certificates may follow after '#'.</summary>
     public EtcdStoreClient(string address)
     {
-        _channels = [.. address.Split(',').Select(url => GrpcChannel.ForAddress(url))];
+        string[] parts = address.Split('#');
+        Certificates? tls = parts is [_, var folder] ? new(folder) : null;
+        _channels = [.. parts[0].Split(',').Select(url => GrpcChannel.ForAddress(url, new() { HttpHandler = tls?.CreateHandler() }))];
         _clients = [.. _channels.Select(channel => new KV.KVClient(channel))];
     }
 

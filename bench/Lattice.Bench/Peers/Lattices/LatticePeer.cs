@@ -36,12 +36,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         );
 
     public string Address =>
-        _cluster
-        + ","
-        + string.Join(
-            ',',
-            Enumerable.Range(1, setup.Nodes).Select(node => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{GatewayPort(node)}"))
-        );
+        string.Join(',', [_cluster, .. GatewayPorts.Select(port => $"127.0.0.1:{port}")])
+        + (setup.HasTls ? $"#{File.ReadAllText(Secrets + ".token").Trim()}#{Tls.Folder}" : "");
 
     public async Task StartAsync(CancellationToken cancellation)
     {
@@ -60,6 +56,11 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         }
 
         Directory.CreateDirectory(Path.Combine(folder, "etc/lattice"));
+        if (setup.HasTls)
+        {
+            Tls.Create();
+        }
+
         if (setup.IsArchived)
         {
             Directory.CreateDirectory(Archive);
@@ -91,6 +92,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
     public LocalProcesses Processes => _processes;
 
     public string Archive => Path.Combine(folder, "archive");
+
+    private Certificates Tls => new(Path.Combine(folder, "tls"));
 
     private string Secrets => Path.Combine(folder, "security");
 
@@ -193,6 +196,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
                     + $"cluster_secret_file = '{Secrets}.secret'"
                 : ""
         );
+        text.AppendLine(setup.HasTls ? $"tls_certificate = '{Tls.Certificate}'\ntls_key = '{Tls.Key}'\ntls_ca = '{Tls.Authority}'" : "");
         text.AppendLine("[storage]").AppendLine("sync_on_write = true");
         text.AppendLine("[verification]").AppendLine(CultureInfo.InvariantCulture, $"enabled = {(setup.Verify ? "true" : "false")}");
         return text.AppendLine("[metrics]")

@@ -23,5 +23,12 @@ internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int 
     public string? Source { get; init; }
 
     /// <summary>Whether clients need tokens.</summary>
-    public bool HasTokens { get; init; }
+    public bool HasTokens
+    {
+        get => field || HasTls;
+        init;
+    }
+
+    /// <summary>Whether all connections have mutual TLS, also those of etcd beside it. Clients then use a token too.</summary>
+    public bool HasTls { get; init; }
 }

@@ -12,7 +12,10 @@ internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient,
         new(await LatticeClient.ConnectAsync(Options(address), cancellation).ConfigureAwait(false));
 
     /// <summary>Options of a client.</summary>
-    /// <param name="address">The cluster's name and its gateways, separated by commas. A token may follow after '#'.</param>
+    /// <param name="address">
+    /// The cluster's name and its gateways, separated by commas.
+    /// A token and the folder of <see cref="Certificates"/> may follow, each after '#'.
+    /// </param>
     public static LatticeClientOptions Options(string address)
     {
         string[] parts = address.Split('#')[0].Split(',');
@@ -22,6 +25,11 @@ internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient,
             Token = address.Split('#').ElementAtOrDefault(1),
             RequestTimeout = TimeSpan.FromSeconds(30),
         };
+        if (address.Split('#') is [_, _, var folder] && new Certificates(folder) is var files)
+        {
+            options.Tls = new LatticeTls(files.Certificate, files.Key, files.Authority);
+        }
+
         foreach (string gateway in parts[1..])
         {
             options.Gateways.Add(gateway);
