@@ -54,11 +54,12 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
         );
 
         void Add<TRequest, TResponse>(string method, string path, LatticeRole role, Func<TRequest, Call, Task<TResponse>> handle)
-            where TRequest : class, IMessage, new()
-            where TResponse : class, IMessage, new() => table.Unary(new($"etcdserverpb.Auth/{method}", role, $"auth/{path}"), handle);
+            where TRequest : class, IMessage<TRequest>, new()
+            where TResponse : class, IMessage<TResponse>, new() =>
+            table.Unary(new($"etcdserverpb.Auth/{method}", role, $"auth/{path}"), handle);
 
         void Change<TRequest>(string method, string path, Func<TRequest, string> describe, Action<AuthState, TRequest> change)
-            where TRequest : class, IMessage, new() =>
+            where TRequest : class, IMessage<TRequest>, new() =>
             Add<TRequest, EmptyResponse>(method, path, LatticeRole.Admin, (request, call) =>
                 ChangeAsync(call, () => describe(request), state => change(state, request))
             );

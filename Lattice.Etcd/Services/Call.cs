@@ -57,10 +57,10 @@ internal sealed record Route(string Name, LatticeRole Role, params string[] Path
 internal interface IMethodTable
 {
     void Unary<TRequest, TResponse>(Route route, Func<TRequest, Call, Task<TResponse>> handle)
-        where TRequest : class, IMessage, new()
-        where TResponse : class, IMessage, new();
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new();
 
     void Streaming<TRequest, TResponse>(Route route, Func<IAsyncEnumerable<TRequest>, Send<TResponse>, Call, Task> handle)
-        where TRequest : class, IMessage, new()
-        where TResponse : class, IMessage, new();
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new();
 }

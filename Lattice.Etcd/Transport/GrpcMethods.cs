@@ -14,12 +14,12 @@ internal sealed class GrpcMethods(CallRunner runner, Action<IMethodTable> addMet
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcMethods> context) => addMethods(new Table(context, runner));
 
     private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(Route route, MethodType type)
-        where TRequest : class, IMessage, new()
-        where TResponse : class, IMessage, new() =>
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() =>
         new(type, route.Name.Split('/')[0], route.Name.Split('/')[1], MarshallerOf<TRequest>(), MarshallerOf<TResponse>());
 
     private static Marshaller<T> MarshallerOf<T>()
-        where T : class, IMessage, new() =>
+        where T : class, IMessage<T>, new() =>
         new(
             static (message, context) =>
             {
@@ -51,25 +51,26 @@ internal sealed class GrpcMethods(CallRunner runner, Action<IMethodTable> addMet
         }
     }
 
+    /// <summary>They need no descriptors, whose reflection would delay the first call.</summary>
     private static class Parsers<T>
-        where T : IMessage, new()
+        where T : IMessage<T>, new()
     {
         // Requests are stored in the log, where a later version could give unknown fields a meaning.
-        public static readonly MessageParser Parser = new T().Descriptor.Parser.WithDiscardUnknownFields(true);
+        public static readonly MessageParser Parser = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
     }
 
     private sealed class Table(ServiceMethodProviderContext<GrpcMethods> methods, CallRunner runner) : IMethodTable
     {
         public void Unary<TRequest, TResponse>(Route route, Func<TRequest, Call, Task<TResponse>> handle)
-            where TRequest : class, IMessage, new()
-            where TResponse : class, IMessage, new() =>
+            where TRequest : class, IMessage<TRequest>, new()
+            where TResponse : class, IMessage<TResponse>, new() =>
             methods.AddUnaryMethod(MethodOf<TRequest, TResponse>(route, MethodType.Unary), [], (_, request, context) =>
                 runner.RunAsync(route, context.GetHttpContext(), request, handle, context.CancellationToken)
             );
 
         public void Streaming<TRequest, TResponse>(Route route, Func<IAsyncEnumerable<TRequest>, Send<TResponse>, Call, Task> handle)
-            where TRequest : class, IMessage, new()
-            where TResponse : class, IMessage, new() =>
+            where TRequest : class, IMessage<TRequest>, new()
+            where TResponse : class, IMessage<TResponse>, new() =>
             methods.AddDuplexStreamingMethod(
                 MethodOf<TRequest, TResponse>(route, MethodType.DuplexStreaming),
                 [],

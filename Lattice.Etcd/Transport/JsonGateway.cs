@@ -18,8 +18,8 @@ internal sealed class JsonGateway(WebApplication app, CallRunner runner) : IMeth
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public void Unary<TRequest, TResponse>(Route route, Func<TRequest, Call, Task<TResponse>> handle)
-        where TRequest : class, IMessage, new()
-        where TResponse : class, IMessage, new() => Map(route, isStream: false, async http =>
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() => Map(route, isStream: false, async http =>
         {
             TRequest request = (await ReadAsync<TRequest>(http)).FirstOrDefault() ?? new TRequest();
             TResponse response = await runner.RunAsync(route, http, request, handle, http.RequestAborted);
@@ -27,8 +27,8 @@ internal sealed class JsonGateway(WebApplication app, CallRunner runner) : IMeth
         });
 
     public void Streaming<TRequest, TResponse>(Route route, Func<IAsyncEnumerable<TRequest>, Send<TResponse>, Call, Task> handle)
-        where TRequest : class, IMessage, new()
-        where TResponse : class, IMessage, new() => Map(route, isStream: true, async http =>
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() => Map(route, isStream: true, async http =>
         {
             IAsyncEnumerable<TRequest> requests = (await ReadAsync<TRequest>(http)).ToAsyncEnumerable();
             await runner.StreamAsync(route, http, call => handle(requests, r => SendAsync(http, r, call), call), http.RequestAborted);

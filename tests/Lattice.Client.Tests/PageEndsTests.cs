@@ -14,7 +14,7 @@ public sealed class PageEndsTests
 
         ScanResult ends = QueryBatch.DecodeScan(PageQuery.EndsOf(QueryBatch.EncodeKeys(applied: 7, records, "next"u8)));
 
-        Assert.Equal([1, 2, 3, 4, 97, 98, 99, 100], ends.Records.Select(found => found.Record.Revision).Order());
+        Assert.Equal([1UL, 2, 3, 4, 97, 98, 99, 100], ends.Records.Select(found => found.Record.Revision).Order().ToArray());
         Assert.Equal(
             ends.Records.Select(found => found.KeyText).Order(StringComparer.Ordinal),
             ends.Records.Select(found => found.KeyText)

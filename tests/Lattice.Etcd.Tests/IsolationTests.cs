@@ -299,11 +299,11 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
         public List<string> Paths { get; } = [];
 
         public void Unary<TRequest, TResponse>(Route route, Func<TRequest, Call, Task<TResponse>> handle)
-            where TRequest : class, IMessage, new()
-            where TResponse : class, IMessage, new() => Paths.Add(route.Paths.FirstOrDefault(route.Name));
+            where TRequest : class, IMessage<TRequest>, new()
+            where TResponse : class, IMessage<TResponse>, new() => Paths.Add(route.Paths.FirstOrDefault(route.Name));
 
         public void Streaming<TRequest, TResponse>(Route route, Func<IAsyncEnumerable<TRequest>, Send<TResponse>, Call, Task> handle)
-            where TRequest : class, IMessage, new()
-            where TResponse : class, IMessage, new() => Paths.Add(route.Paths.FirstOrDefault(route.Name));
+            where TRequest : class, IMessage<TRequest>, new()
+            where TResponse : class, IMessage<TResponse>, new() => Paths.Add(route.Paths.FirstOrDefault(route.Name));
     }
 }

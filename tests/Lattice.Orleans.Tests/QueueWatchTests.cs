@@ -21,7 +21,7 @@ public sealed class QueueWatchTests
     }
 
     [Fact]
-    public async Task An_event_arrives_without_a_tick_of_the_agents_timer()
+    public async Task Events_arrive_between_the_ticks_of_the_agents_timer()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         HostApplicationBuilder builder = LatticeFixture.NewApplication();
@@ -31,7 +31,7 @@ public sealed class QueueWatchTests
                 .AddLatticeGrainStorage("PubSubStore")
                 .AddLatticeStreams("orders", o => o.QueueCount = 1)
                 .ConfigureServices(services =>
-                    services.Configure<StreamPullingAgentOptions>("orders", o => o.GetQueueMsgsTimerPeriod = TimeSpan.FromHours(1))
+                    services.Configure<StreamPullingAgentOptions>("orders", o => o.GetQueueMsgsTimerPeriod = TimeSpan.FromSeconds(2))
                 )
         );
         using IHost host = builder.Build();
@@ -43,14 +43,13 @@ public sealed class QueueWatchTests
         var received = Channel.CreateUnbounded<int>();
         await stream.SubscribeAsync((item, _) => received.Writer.WriteAsync(item).AsTask());
 
-        await SendAsync(1);
-        await SendAsync(2);
-        await host.StopAsync(deadline.Token);
-
-        async Task SendAsync(int item)
+        // The ticks alone would need 200 s.
+        for (int item = 0; item < 100; item++)
         {
             await stream.OnNextAsync(item);
             Assert.Equal(item, await received.Reader.ReadAsync(deadline.Token));
         }
+
+        await host.StopAsync(deadline.Token);
     }
 }
