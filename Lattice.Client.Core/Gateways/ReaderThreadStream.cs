@@ -49,10 +49,14 @@ internal sealed class ReaderThreadStream(Socket socket) : NetworkStream(socket)
         }
     }
 
-    /// <summary>The writes have made the socket non-blocking, so a read of .NET would spin, and wait for another thread.</summary>
+    /// <summary>On Unix, the writes have made the socket non-blocking, so a read would spin, and wait for another thread.</summary>
     private int ReadBlocking(Memory<byte> buffer)
     {
-        Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
+        if (!OperatingSystem.IsWindows())
+        {
+            Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
+        }
+
         return Read(buffer.Span);
     }
 

@@ -64,7 +64,10 @@ internal static class PromotionRules
 
     private static Refuse? RefuseUnheard(PromotionView view) =>
         view.Source is not null && Array.Find(view.Nodes, node => node.IsUnheard) is { } unheard
-            ? new Refuse($"{unheard.Describe(Concern.Primary)} To promote nevertheless, stop the primary first.")
+            ? new Refuse(
+                $"{unheard.Describe(Concern.Primary)} To promote nevertheless, stop the primary first, and repeat the command when the "
+                    + $"source has not grown for {StandbyPolicy.UsualSilence.TotalSeconds:0} s."
+            )
             : null;
 
     /// <summary>Holds from the beginning until the seal.</summary>
