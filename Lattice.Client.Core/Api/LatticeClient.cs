@@ -176,8 +176,8 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
         CancellationToken cancellation = default
     )
     {
-        // The records with one tag show one moment if they fit in a full page.
-        uint first = new KeyRange(from, to).Slot is null ? MergedScan.FirstRecords : 0;
+        // The records with one tag show one moment if they fit in a full page. A token with grants gets only full pages of leases.
+        uint first = new KeyRange(from, to).Slot is null && !SystemKeys.IsSystem(from.Span) ? MergedScan.FirstRecords : 0;
         return ScanFromAsync(new ScanPage(from, to, first, keysOnly), consistency, cancellation);
     }
 
