@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Client;
+using Lattice.Client.Core.Recipes;
 
 namespace Lattice.Cli.Commands;
 
@@ -34,6 +35,6 @@ internal static class CountCommand
     public static async Task<long> CountAsync(LatticeClient client, byte[] prefix, CancellationToken cancellation)
     {
         (ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) = KeyRange.Prefix(prefix);
-        return await client.ScanAsync(from, to, keysOnly: true, cancellation: cancellation).LongCountAsync(cancellation);
+        return await ILimitedScans.Of(client, new KeyRange(from, to), wanted: 0, keysOnly: true, cancellation).LongCountAsync(cancellation);
     }
 }

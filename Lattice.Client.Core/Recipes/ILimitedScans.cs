@@ -5,7 +5,7 @@ namespace Lattice.Client.Core.Recipes;
 /// <summary>A client that fetches fewer records for a caller who knows how many it will read.</summary>
 internal interface ILimitedScans
 {
-    /// <summary>A linearizable scan whose first page has at most <paramref name="wanted"/> records. Later ones grow.</summary>
+    /// <summary>A linearizable scan in growing pages. The first has at most <paramref name="wanted"/> records; 0: it is full.</summary>
     IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation);
 
     /// <summary>A linearizable scan of keys. Of each page, it has at least those with the lowest and the highest revisions.</summary>

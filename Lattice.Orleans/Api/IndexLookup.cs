@@ -27,7 +27,7 @@ public sealed class IndexLookup<TState, TValue>
     /// <param name="cancellation">Ends the lookup.</param>
     /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
     public IAsyncEnumerable<StoredState<TState>> FindAsync(TValue value, string? after = null, CancellationToken cancellation = default) =>
-        new IndexReader<TState>(_monitor) { IsUniqueValue = _monitor.Index.Definition.IsUnique }.ReadAfterAsync(
+        new IndexReader<TState>(_monitor) { IsOneValue = true }.ReadAfterAsync(
             _monitor.Index.EntriesOf(Require(_encoding.Encode(value))),
             after,
             cancellation

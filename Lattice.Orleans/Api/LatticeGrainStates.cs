@@ -73,7 +73,7 @@ public sealed class LatticeGrainStates
     {
         IndexMonitor monitor = _storage.Indexes.Find(typeof(TState), index);
         byte[] wanted = IndexLookup<TState, IndexValue>.Require(monitor.Index.Definition.Encode(value));
-        return ReadEntriesAsync<TState>(monitor, monitor.Index.EntriesOf(wanted), cancellation);
+        return ReadEntriesAsync(new IndexReader<TState>(monitor) { IsOneValue = true }, monitor.Index.EntriesOf(wanted), cancellation);
     }
 
     /// <summary>Finds the states from one value of an index up to another, in the order of the values.</summary>
@@ -92,8 +92,8 @@ public sealed class LatticeGrainStates
     {
         IndexMonitor monitor = _storage.Indexes.Find(typeof(TState), index);
         IndexDefinition definition = monitor.Index.Definition;
-        return ReadEntriesAsync<TState>(
-            monitor,
+        return ReadEntriesAsync(
+            new IndexReader<TState>(monitor),
             monitor.Index.EntriesBetween(definition.Encode(from), definition.Encode(to)),
             cancellation
         );
@@ -120,8 +120,8 @@ public sealed class LatticeGrainStates
         _move.CopyIntoAsync(_storage, FormerStore.Redis(keys), cancellation);
 
     private static IAsyncEnumerable<StoredState<TState>> ReadEntriesAsync<TState>(
-        IndexMonitor monitor,
+        IndexReader<TState> reader,
         KeyRange range,
         CancellationToken cancellation
-    ) => new IndexReader<TState>(monitor).ReadAsync(range, cancellation).Select(found => found.State);
+    ) => reader.ReadAsync(range, cancellation).Select(found => found.State);
 }

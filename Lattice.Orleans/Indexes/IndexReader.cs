@@ -18,8 +18,8 @@ internal sealed class IndexReader<TState>(IndexMonitor monitor)
 
     private readonly StateIndex _index = monitor.Index;
 
-    /// <summary>Whether the range has the entry of one value of a unique index.</summary>
-    public bool IsUniqueValue { get; init; }
+    /// <summary>Whether the range has the entries of one value. In a unique index, its first key is that of the only one.</summary>
+    public bool IsOneValue { get; init; }
 
     /// <summary>A position has a checksum of the index and its function, and then the end of an entry's key.</summary>
     /// <exception cref="ArgumentException">The position is not of this index.</exception>
@@ -51,25 +51,38 @@ internal sealed class IndexReader<TState>(IndexMonitor monitor)
     )
     {
         ILatticeClient lattice = await _index.States.ConnectAsync().ConfigureAwait(false);
-        IAsyncEnumerable<ScannedRecord> entries = ILimitedScans.Of(lattice, range, PageSize, keysOnly: false, cancellation);
-
-        // The one owner of a unique value proves itself, so only a miss needs an entry that was read after the progress.
-        Task<ScannedRecord[]>? early = IsUniqueValue ? entries.ToArrayAsync(cancellation).AsTask() : null;
-        TaskWaits.Observe(early);
-        await monitor.RequireCompleteAsync(cancellation).ConfigureAwait(false);
-        if (early is not null)
+        IAsyncEnumerable<ScannedRecord> entries;
+        if (IsOneValue && _index.Definition.IsUnique)
         {
-            ScannedRecord[] read = await early.ConfigureAwait(false);
-            await foreach (var owner in ReadOwnersAsync(read.ToAsyncEnumerable(), cancellation).ConfigureAwait(false))
+            // The owner of a unique value proves itself, so only a miss needs an entry that was read after the progress.
+            Task<LatticeRecord?> early = lattice.GetAsync(range.From, cancellation: cancellation);
+            TaskWaits.Observe(early);
+            await monitor.RequireCompleteAsync(cancellation).ConfigureAwait(false);
+            await foreach (var owner in ReadOwnersAsync(EntryOfAsync(range.From, early), cancellation).ConfigureAwait(false))
             {
                 yield return owner;
                 yield break;
             }
+
+            entries = EntryOfAsync(range.From, lattice.GetAsync(range.From, cancellation: cancellation));
+        }
+        else
+        {
+            await monitor.RequireCompleteAsync(cancellation).ConfigureAwait(false);
+            entries = ILimitedScans.Of(lattice, range, PageSize, keysOnly: false, cancellation);
         }
 
         await foreach (var owner in ReadOwnersAsync(entries, cancellation).ConfigureAwait(false))
         {
             yield return owner;
+        }
+    }
+
+    private static async IAsyncEnumerable<ScannedRecord> EntryOfAsync(ReadOnlyMemory<byte> key, Task<LatticeRecord?> reading)
+    {
+        if (await reading.ConfigureAwait(false) is { } entry)
+        {
+            yield return new ScannedRecord(key, entry);
         }
     }
 
