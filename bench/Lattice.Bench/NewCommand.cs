@@ -11,14 +11,13 @@ namespace Lattice.Bench;
 /// <summary><c>new</c>: the first writes of clusters that have just started. Each round of each store gets a cluster of its own.</summary>
 internal static class NewCommand
 {
-    private const int FirstPuts = 3000;
-
     private static readonly Work One = new("one", 1, 1, 256, 0);
     private static readonly Work Many = new("many", 1, 64, 256, 0);
 
     private static readonly FirstLoad[] Loads =
     [
-        new("1 client, its first 3,000 puts", LatticePeer.PeerName, CountPutsAsync),
+        new("1 client, its first 3,000 puts", LatticePeer.PeerName, (store, cancellation) => PutAsync(store, 3000, cancellation)),
+        new("1 client, its first 15,000 puts", LatticePeer.PeerName, (store, cancellation) => PutAsync(store, 15_000, cancellation)),
         new("64 clients, their first 5 s", LatticePeer.PeerName, (store, cancellation) => RunForAsync(store, seconds: 5, cancellation)),
         new("etcd's API, 64 clients, 2 s", LatticeEtcdPeer.PeerName, (store, cancellation) => RunForAsync(store, seconds: 2, cancellation)),
     ];
@@ -66,16 +65,16 @@ internal static class NewCommand
         return await load.RunAsync(store, cancellation);
     }
 
-    private static async Task<double> CountPutsAsync(IStoreClient store, CancellationToken cancellation)
+    private static async Task<double> PutAsync(IStoreClient store, int puts, CancellationToken cancellation)
     {
         var requests = new Requests(store, One);
         long began = Stopwatch.GetTimestamp();
-        for (int put = 0; put < FirstPuts; put++)
+        for (int put = 0; put < puts; put++)
         {
             await requests.SendAsync(cancellation);
         }
 
-        return FirstPuts / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        return puts / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
     private static async Task<double> RunForAsync(IStoreClient store, int seconds, CancellationToken cancellation)
