@@ -102,7 +102,8 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
         if (to.Owned.Contains(_slots))
         {
-            return await CompleteAsync(own).ConfigureAwait(false);
+            // Another leader may have given the slots up since the first read. The source would then never complete the move.
+            return await source.Table.ReadAsync().ConfigureAwait(false) == own && await CompleteAsync(own).ConfigureAwait(false);
         }
 
         if (to.Move is { Role: SlotMoveRole.Target })
