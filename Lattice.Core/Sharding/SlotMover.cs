@@ -100,6 +100,11 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return true;
         }
 
+        if (own.Move is { Role: SlotMoveRole.Source } earlier && !earlier.Slots.Equals(_slots))
+        {
+            return await CancelForEarlierMoveAsync(order.From, to).ConfigureAwait(false);
+        }
+
         if (to.Owned.Contains(_slots))
         {
             // Another leader may have given the slots up since the first read. The source would then never complete the move.
@@ -123,6 +128,11 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         {
             // Another move was faster: there is nothing to do.
             return await DropOrderAsync(to).ConfigureAwait(false);
+        }
+
+        if (to.Move is { Role: SlotMoveRole.Source })
+        {
+            return await CancelForEarlierMoveAsync(order.To, to).ConfigureAwait(false);
         }
 
         if (await catalog.IsCancelledAsync(order).ConfigureAwait(false))
@@ -152,6 +162,16 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             // The end of an attempt has to wait in any case.
             target.OnDiskFull = null;
         }
+    }
+
+    /// <summary>The group must not get the slots of that move back: another group may have served them since.</summary>
+    private Task<bool> CancelForEarlierMoveAsync(uint group, SlotTable to)
+    {
+        _isCancelled = true;
+        _failure = new SlotMoveException(
+            $"Group {group} has missed the end of an earlier move, as after a restore from backups of different ages. The move is cancelled."
+        );
+        return DropOrderAsync(to);
     }
 
     /// <summary>The copy may have filled the target's disks. It would then wait for space that only its cancellation frees.</summary>

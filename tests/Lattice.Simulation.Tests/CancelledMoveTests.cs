@@ -63,6 +63,32 @@ public sealed class CancelledMoveTests
         Assert.Equal(older, cluster.LeaderOf(2, out _)!.Slots);
     }
 
+    [Theory]
+    [InlineData(1u, 2u)]
+    [InlineData(2u, 1u)]
+    public void A_merge_with_a_group_that_has_missed_the_end_of_an_earlier_move_is_cancelled(uint former, uint owner)
+    {
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 });
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+
+        // As after a restore of one group from the moment in which it gave a slot to the other.
+        int given = Enumerable.Range(0, SlotHash.Slots).First(slot => cluster.Catalog.GroupOf(slot) == owner);
+        var giving = new SlotTable
+        {
+            Version = 1,
+            Owned = SlotSet.Of(slot => cluster.Catalog.GroupOf(slot) == former),
+            Move = new SlotMove(SlotMoveRole.Source, owner, SlotSet.Of(slot => slot == given)),
+        };
+        byte[] batch = WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, giving.Encode())]));
+        cluster.Do(cluster.LeaderOf(_clock, former), former, group => group.Write(batch, _ => { }));
+        Until(() => cluster.LeaderOf(former, out _)?.Slots is not null, "the group gives up the slot");
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+
+        Until(() => cluster.Catalog.LastMove == 1, "the move has ended");
+        Assert.Equal(1u, cluster.Catalog.GroupOf(MovedSlot));
+        Assert.Equal(giving, cluster.LeaderOf(former, out _)!.Slots);
+    }
+
     [Fact]
     public void A_target_discards_the_copy_of_a_move_that_is_no_longer_ordered()
     {
