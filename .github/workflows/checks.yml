@@ -20,19 +20,19 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
       # With the history: the tests of upgrades build the last release.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory '*'
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/lattice-tests
           key: releases-${{ inputs.arguments }}-${{ hashFiles('tests/build-binary.sh', 'tests/Lattice.FormerClient/*.cs*') }}
       # Installs kube-apiserver, kubectl and Helm.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         if: inputs.arguments == 'full etcd' || inputs.arguments == 'full kubernetes' || inputs.arguments == 'full archive' || inputs.arguments == 'full standby' || inputs.arguments == 'full http'
         with:
           init-shell: none
@@ -41,7 +41,7 @@ jobs:
         run: read -ra arguments <<<"$ARGUMENTS"; .ci/run "${arguments[@]}"
         env:
           ARGUMENTS: ${{ inputs.arguments }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: test-results ${{ inputs.arguments }}

@@ -21,8 +21,8 @@ jobs:
         shell: bash
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - run: dotnet publish Lattice.Cli -c Release -r ${{ matrix.rid }} -o artifacts/lattice
@@ -35,7 +35,7 @@ jobs:
         if: runner.os != 'Windows'
       - run: 7z a lattice-${{ matrix.rid }}.zip ./artifacts/lattice/lattice.exe ./artifacts/lattice/THIRD-PARTY-NOTICES.txt LICENSE
         if: runner.os == 'Windows'
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: lattice-${{ matrix.rid }}
           path: lattice-${{ matrix.rid }}.*
@@ -44,8 +44,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       # The package of the tool contains the libraries, so it gets their notices.
@@ -56,7 +56,7 @@ jobs:
         run: |
           dotnet tool install LatticeKv.Tool --version "${GITHUB_REF_NAME#v}" --tool-path tools --add-source artifacts/packages
           tools/lattice dev --demo
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: lattice-packages
           path: artifacts/packages/*
@@ -69,10 +69,10 @@ jobs:
       contents: read
       packages: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+      - uses: actions/checkout@v7
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
@@ -86,14 +86,19 @@ jobs:
     runs-on: ubuntu-24.04
     permissions:
       contents: write
+      id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: lattice-*
           merge-multiple: true
+      - uses: NuGet/login@v1
+        id: nuget
+        with:
+          user: ${{ secrets.NUGET_USER }}
       - run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
         env:
-          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+          NUGET_API_KEY: ${{ steps.nuget.outputs.NUGET_API_KEY }}
       - run: |
           sha256sum -- lattice-*.tar.gz lattice-*.zip *.nupkg > SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "$GITHUB_REF_NAME" \
