@@ -18,7 +18,8 @@ internal static class AnalysisPrompt
     // Hashes and base64 need more tokens than prose.
     private const int CharactersPerToken = 2;
 
-    private const int AnswerTokens = 4096;
+    /// <summary>Room for the answer, and for the reasoning of a model before it.</summary>
+    public const int AnswerTokens = 16_000;
 
     public const string Instructions = """
         You are an expert in distributed systems, storage and hardware faults. A node of Lattice, a replicated key-value

@@ -8,8 +8,6 @@ internal sealed class AnthropicProtocol : IChatProtocol
 {
     private const string Version = "2023-06-01";
 
-    private const int MaxAnswerTokens = 4096;
-
     /// <inheritdoc/>
     public Uri DefaultEndpoint { get; } = new("https://api.anthropic.com");
 
@@ -31,7 +29,7 @@ internal sealed class AnthropicProtocol : IChatProtocol
         new()
         {
             ["model"] = model,
-            ["max_tokens"] = MaxAnswerTokens,
+            ["max_tokens"] = AnalysisPrompt.AnswerTokens,
             ["system"] = instructions,
             ["messages"] = new JsonArray(new JsonObject { ["role"] = "user", ["content"] = evidence }),
             ["output_config"] = new JsonObject
