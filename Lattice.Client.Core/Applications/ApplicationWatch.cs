@@ -6,7 +6,8 @@ namespace Lattice.Client.Core.Applications;
 /// <summary>The applications as a node has last read them.</summary>
 /// <param name="Problems">Names each application that could not be read.</param>
 /// <param name="IsComplete">Whether the search has passed all keys at least once.</param>
-internal sealed record ApplicationsView(ApplicationReport[] Applications, ApplicationProblem[] Problems, bool IsComplete);
+/// <param name="At">Timestamp of the reading.</param>
+internal sealed record ApplicationsView(ApplicationReport[] Applications, ApplicationProblem[] Problems, bool IsComplete, long At);
 
 internal sealed record ApplicationProblem(string Service, string Reason);
 
@@ -25,11 +26,13 @@ internal sealed partial class ApplicationWatch(ILatticeClient client, TimeProvid
     private readonly PacedWork _search = new(time, TimeSpan.FromSeconds(10), pausePerDuration: 50);
     private readonly PacedWork _census = new(time, TimeSpan.FromSeconds(10), pausePerDuration: 100);
     private readonly PacedWork _reading = new(time, TimeSpan.FromSeconds(2), pausePerDuration: 10);
-    private volatile Reading? _latest;
+    private volatile ApplicationsView? _latest;
     private volatile bool _hasSearched;
 
     /// <summary>Null before the first reading, and if that is outdated.</summary>
-    public ApplicationsView? Latest => _latest is { } latest && time.GetElapsedTime(latest.At) < OutdatedAfter ? latest.View : null;
+    public ApplicationsView? Latest => _latest is { } latest && AgeOf(latest) < OutdatedAfter ? latest : null;
+
+    public TimeSpan AgeOf(ApplicationsView view) => time.GetElapsedTime(view.At);
 
     /// <summary>Starts what is due. Completes when the reading has ended, and never fails.</summary>
     public Task RefreshAsync()
@@ -96,7 +99,7 @@ internal sealed partial class ApplicationWatch(ILatticeClient client, TimeProvid
             }
         }
 
-        _latest = new Reading(new ApplicationsView([.. reports], [.. problems], isComplete), time.GetTimestamp());
+        _latest = new ApplicationsView([.. reports], [.. problems], isComplete, time.GetTimestamp());
     }
 
     /// <summary>Any client can write these records, so one application must not hide the others.</summary>
@@ -119,6 +122,4 @@ internal sealed partial class ApplicationWatch(ILatticeClient client, TimeProvid
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "The Orleans applications cannot be read at present. {Reason}")]
     private partial void LogNotRead(string reason);
-
-    private sealed record Reading(ApplicationsView View, long At);
 }

@@ -10,7 +10,13 @@ namespace Lattice.Silo.Page;
 
 /// <summary>The answer of <c>/api/applications</c>, documented in <c>docs/page.md</c>.</summary>
 /// <remarks><c>Hidden</c> says why errors and obstacles are left out. It is null if they are shown.</remarks>
-internal sealed record ApplicationsReport(ApplicationReport[] Applications, ApplicationProblem[] Problems, bool IsComplete, string? Hidden);
+internal sealed record ApplicationsReport(
+    ApplicationReport[] Applications,
+    ApplicationProblem[] Problems,
+    bool IsComplete,
+    string? Hidden,
+    long AgeSeconds
+);
 
 /// <summary>Shows the applications whose records the viewer may read. Texts that can contain data need what the data tab needs.</summary>
 internal static class ApplicationsRoute
@@ -41,7 +47,8 @@ internal static class ApplicationsRoute
                     .Select(problem => hidden is null ? problem : problem with { Reason = "" }),
             ],
             view.IsComplete,
-            hidden
+            hidden,
+            (long)watch.AgeOf(view).TotalSeconds
         );
 
         bool MayRead(string service)

@@ -16,6 +16,7 @@ internal sealed record ClusterEvent(long At, string Text);
 
 /// <summary>The latest elections, joins, moves and failures that this node has seen since its start. It looks once a second.</summary>
 internal sealed partial class EventHistory(
+    NodeInfo self,
     ReplicaHost host,
     MemberDirectory members,
     PeerLinks links,
@@ -29,8 +30,8 @@ internal sealed partial class EventHistory(
     private readonly TimeProvider _time = time;
     private readonly ILogger _logger = logger;
     private readonly Dictionary<int, ulong> _incarnations = [];
-    private readonly Dictionary<uint, ulong> _terms = [];
     private readonly Dictionary<int, bool> _isAlive = [];
+    private Dictionary<uint, ulong> _terms = [];
     private SystemCatalog _catalog = SystemCatalog.Empty;
     private ImmutableSortedSet<int> _voters = [];
 
@@ -131,10 +132,17 @@ internal sealed partial class EventHistory(
         );
     }
 
+    /// <summary>The first leader that a replica meets may have been elected long ago, unless it is this node.</summary>
     private IEnumerable<string> Elections()
     {
-        ReplicaStatus[] elected = [.. host.Status().Replicas.Where(r => r.Leader != 0 && _terms.GetValueOrDefault(r.Group) != r.Term)];
-        Array.ForEach(elected, replica => _terms[replica.Group] = replica.Term);
+        IReadOnlyList<ReplicaStatus> replicas = host.Status().Replicas;
+        ReplicaStatus[] elected =
+        [
+            .. replicas.Where(r => r.Leader != 0 && (_terms.TryGetValue(r.Group, out ulong term) ? term != r.Term : r.Leader == self.Node)),
+        ];
+        _terms = replicas
+            .Where(r => r.Leader != 0 || _terms.ContainsKey(r.Group))
+            .ToDictionary(r => r.Group, r => r.Leader != 0 ? r.Term : _terms[r.Group]);
         return elected.GroupBy(r => r.Leader, r => r.Group).Select(led => $"Node {led.Key} became the leader of {Name([.. led])}.");
     }
 

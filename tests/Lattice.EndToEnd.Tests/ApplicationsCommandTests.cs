@@ -121,6 +121,23 @@ public sealed class ApplicationsCommandTests
     }
 
     [Fact]
+    public async Task Without_a_majority_the_page_says_how_old_its_figures_are()
+    {
+        await using Browser browser = await Browser.StartAsync();
+        using var cluster = new TestCluster();
+        await using LatticeClient client = await StartAsync(cluster);
+        BrowserPage page = await browser.OpenAsync(1280, 800, isDark: false);
+        await page.GoToAsync($"{cluster.PageOf(1)}page/applications.html");
+        await page.ShowsAsync("applications", "10.0.0.1:11111");
+
+        cluster[2].Kill();
+        cluster[3].Kill();
+
+        await page.WaitForAsync(@"/figures were read \d\d s ago/.test(document.getElementById('notice').innerText)", Timeout);
+        Assert.Contains("10.0.0.1:11111", await page.EvaluateAsync("document.body.innerText"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_restore_is_refused_while_a_silo_renews_its_announcement()
     {
         using var cluster = new TestCluster(nodes: 1, shards: 2);

@@ -1,10 +1,11 @@
 // The applications tab: what the Orleans providers of each application do, read every few seconds while visible.
 
 import { el, show } from "./dom.js";
-import { count, moment } from "./format.js";
+import { count, duration, moment } from "./format.js";
 
 const PAUSE_MS = 3000;
 const TIMEOUT_MS = 10000;
+const OLD_SECONDS = 10;
 
 const part = id => document.getElementById(id);
 const note = text => el("p", { class: "quiet" }, text);
@@ -37,8 +38,10 @@ async function refresh() {
   next = setTimeout(refresh, PAUSE_MS);
 }
 
-function showReport({ applications, problems, isComplete, hidden }) {
-  show(part("notice"), problems.map(({ service, reason }) => notice(`The records of the application ${service} cannot be read. ${reason}`)));
+function showReport({ applications, problems, isComplete, hidden, ageSeconds }) {
+  show(part("notice"),
+    ageSeconds >= OLD_SECONDS && notice(`These figures were read ${duration(ageSeconds)} ago.`),
+    problems.map(({ service, reason }) => notice(`The records of the application ${service} cannot be read. ${reason}`)));
   show(part("applications"),
     applications.map(application),
     !isComplete && note("The search for applications has not passed all keys."),

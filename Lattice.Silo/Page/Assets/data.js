@@ -3,7 +3,7 @@
 import { el, show } from "./dom.js";
 import { bytes, duration } from "./format.js";
 import { findGroups } from "./grains.js";
-import { formatsOf, hexOf, keyText } from "./values.js";
+import { formatsOf, keyHex, keyText } from "./values.js";
 
 const PAUSE_MS = 1000;
 const GROUPS_PAUSE_MS = 30000;
@@ -17,9 +17,13 @@ const timeToLive = record => record.lease ? `lease ${record.lease}` : record.ttl
 const fact = (name, value) => el("div", null, el("dt", null, name), el("dd", null, value));
 const note = text => el("p", { class: "quiet" }, text);
 
+// For each page of keys that followed another one, the key at which the page before it begins.
+const previous = new Map();
+
 let latest = 0;
 let next = 0;
 let hasEtcd = false;
+let shownKey;
 
 async function read(query) {
   const answer = await fetch(`../api/data?${new URLSearchParams(query)}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
@@ -42,7 +46,7 @@ async function refresh() {
   const { prefix = "", from = "", space = "", key, format } = state();
   const isGrouped = space === "grains";
   const [list, one] = await Promise.allSettled([
-    isGrouped ? findGroups(read, hexOf(prefix), from) : read({ prefix: hexOf(prefix), from, space }),
+    isGrouped ? findGroups(read, keyHex(prefix), from) : read({ prefix: keyHex(prefix), from, space }),
     key && read({ key, space }),
   ]);
   if (request !== latest) {
@@ -59,6 +63,13 @@ async function refresh() {
   show(part("record"), one.value
     ? [el("h3", null, keyText(key)), details(one.value.records[0], format)]
     : note(failure ? "Not available." : "Select a key."));
+
+  // On a narrow screen, the record is below the keys.
+  if (key && key !== shownKey) {
+    part("record").scrollIntoView({ block: "nearest" });
+  }
+
+  shownKey = key;
 }
 
 function spaces(selected) {
@@ -67,8 +78,17 @@ function spaces(selected) {
     names.map(([name, space]) => link(name, { space, from: "", key: "" }, space === selected)));
 }
 
+/** All links stay in their places, so the one that was used keeps the focus. */
 function pages(page, from) {
-  return (from || page.next) && el("p", null, from && link("First page", { from: "" }), page.next && link("Next page", { from: page.next }));
+  const { space, prefix } = state();
+  const nameOf = first => JSON.stringify([space, prefix, first]);
+  const step = (text, to) => el("a", { href: address({ from: to ?? from }), "aria-disabled": to === undefined && "true" }, text);
+  if (page.next) {
+    previous.set(nameOf(page.next), from);
+  }
+
+  return (from || page.next) && el("p", null,
+    step("First page", from ? "" : undefined), step("Previous page", previous.get(nameOf(from))), step("Next page", page.next ?? undefined));
 }
 
 function groups(page) {

@@ -17,7 +17,9 @@ const TIMEOUT_MS = 3000;
 
 const history = new History();
 let last = null;
-let silentSince = null;
+let answeredAt = Date.now();
+let isSilent = false;
+let isCurrent = false;
 let rejection = null;
 let isLooking = false;
 let next = 0;
@@ -53,15 +55,16 @@ async function look() {
   try {
     last = await ask();
     history.add(last);
-    silentSince = null;
+    [answeredAt, isSilent] = [Date.now(), false];
   } catch (failure) {
     // The node rejects the token, has stopped, hangs or is starting. The page shows this and retries.
     rejection = failure instanceof Rejection ? failure.status : null;
-    silentSince ??= Date.now();
+    isSilent = true;
     console.info(`The node did not answer: ${failure.message}`);
   }
 
   isLooking = false;
+  isCurrent = !isSilent && !document.hidden;
   // The node logs each rejection, so the page asks again only when it is reloaded or becomes visible.
   next = rejection === null ? setTimeout(look, PAUSE_MS) : 0;
   render();
@@ -69,7 +72,7 @@ async function look() {
 
 function render() {
   if (rejection === null) {
-    showNotice(document.getElementById("notice"), last, silentSince);
+    showNotice(document.getElementById("notice"), last, isSilent ? answeredAt : null);
   } else {
     showRejection(document.getElementById("notice"), rejection);
   }
@@ -77,7 +80,7 @@ function render() {
     return;
   }
 
-  showVerdict(last, silentSince !== null);
+  showVerdict(last, !isCurrent);
   showNodes(document.getElementById("nodes"), last, history);
   showLoad(document.getElementById("load"), last, history);
   showGroups(document.getElementById("groups"), last);
@@ -88,7 +91,11 @@ function render() {
   showConnections(document.getElementById("links"), last);
 }
 
-// There are no requests while the page is hidden.
-document.addEventListener("visibilitychange", look);
+// There are no requests while the page is hidden, so its verdict holds only after the next answer.
+document.addEventListener("visibilitychange", () => {
+  isCurrent = false;
+  render();
+  look();
+});
 
 look();

@@ -6,7 +6,16 @@ import { COLUMN } from "./history.js";
 
 export function showNodes(container, report, history) {
   container.className = "cards";
-  show(container, report.status.nodes.map(node => card(node, report, history)));
+  show(container, report.status.nodes.map(node => card({ ...node, role: roleOf(node, report.status) }, report, history)));
+}
+
+/** With several data groups, the status calls the system group's leader Leader. Here, it is always a node that orders writes of clients. */
+function roleOf(node, { placement }) {
+  if (!placement || !["Leader", "Follower"].includes(node.role)) {
+    return node.role;
+  }
+
+  return placement.groups.some(group => group.leader === node.node) ? "Leader" : "Follower";
 }
 
 function card(node, report, history) {

@@ -6,6 +6,7 @@ import { clock } from "./format.js";
 // After a shorter interruption, the next response updates the page.
 const PATIENCE_MS = 1500;
 
+/** silentSince is the time of the last answer, or null if the last request got one. */
 export function showNotice(container, last, silentSince) {
   if (silentSince === null || Date.now() - silentSince < PATIENCE_MS) {
     show(container);

@@ -11,7 +11,18 @@ const bytesOf = hex => Uint8Array.from(hex.match(/../g) ?? [], digits => parseIn
 
 export const hexOf = text => Array.from(new TextEncoder().encode(text), pair).join("");
 
-export const keyText = hex => textOf(hex) ?? `0x${hex}`;
+/** A key as it can be typed: \xff stands for a byte that is no printable text. */
+export function keyText(hex) {
+  const characters = hex.match(/[cd].[89ab].|e.(?:[89ab].){2}|f.(?:[89ab].){3}|../g) ?? [];
+  const isEscape = at => characters[at] === hexOf("\\") && characters[at + 1] === hexOf("x");
+  return characters.map((character, at) => {
+    const text = textOf(character);
+    return text && !/\p{C}/u.test(text) && !isEscape(at) ? text : character.replace(/../g, "\\x$&");
+  }).join("");
+}
+
+/** The reverse of keyText. */
+export const keyHex = text => text.split(/\\x([0-9a-f]{2})/i).map((part, i) => i % 2 === 1 ? part.toLowerCase() : hexOf(part)).join("");
 
 /** The formats in which a value can be shown, the best one first. */
 export function formatsOf(hex, isCut) {

@@ -9,7 +9,7 @@ export function showVerdict(report, isOld) {
   const { cluster, health } = report.status;
   const [sign, kind] = isOld ? ["?", "warn"] : SIGNS[health] ?? ["?", "warn"];
   const word = isOld ? "Unknown" : health;
-  document.title = `${sign} ${cluster}: ${word}`;
+  document.title = document.hidden ? cluster : `${sign} ${cluster}: ${word}`;
   show(document.getElementById("cluster"), cluster);
   show(document.getElementById("health"), el("span", { class: `state ${kind}` }, el("span", { "aria-hidden": "true" }, `${sign} `), word));
   show(document.getElementById("majority"), isOld ? "" : [report.majority, ...report.status.problems, ...report.status.securityWarnings].join(" · "));

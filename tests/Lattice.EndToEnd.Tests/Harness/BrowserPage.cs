@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Lattice.EndToEnd.Tests.Harness;
@@ -7,6 +8,8 @@ namespace Lattice.EndToEnd.Tests.Harness;
 /// <summary>A page in a <see cref="Browser"/> that records its requests and errors.</summary>
 internal sealed class BrowserPage
 {
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
     private readonly Browser _browser;
     private readonly string _session;
     private readonly ConcurrentQueue<string> _requests = new();
@@ -54,6 +57,22 @@ internal sealed class BrowserPage
 
     /// <summary>Activates the page, because a hidden one sends no requests.</summary>
     public Task ShowAsync() => CallAsync("Page.bringToFront", []);
+
+    /// <summary>Trusts every certificate, and sends a token as the password.</summary>
+    public async Task LogInAsync(string token)
+    {
+        await CallAsync("Security.setIgnoreCertificateErrors", new JsonObject { ["ignore"] = true });
+        var headers = new JsonObject { ["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"viewer:{token}"))}" };
+        await CallAsync("Network.setExtraHTTPHeaders", new JsonObject { ["headers"] = headers });
+    }
+
+    /// <summary>Waits until an element has a text.</summary>
+    public Task ShowsAsync(string id, string text) =>
+        WaitForAsync($"document.getElementById('{id}')?.innerText.includes('{text}')", Patience);
+
+    /// <summary>Uses a link as the keyboard does.</summary>
+    public Task FollowAsync(string text) =>
+        EvaluateAsync($"(link => (link.focus(), link.click()))([...document.links].find(a => a.innerText === '{text}'))");
 
     /// <summary>The value of an expression in the page, as text.</summary>
     public async Task<string> EvaluateAsync(string expression)
