@@ -1,5 +1,6 @@
 using Lattice.Client.Core.Recipes;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Core.Coordination;
 
@@ -121,16 +122,29 @@ internal sealed class ContenderQueue
     }
 
     /// <summary>A contender that has just joined, or whose turn it is, stands at an end of the queue.</summary>
-    private async Task<(bool IsQueued, ScannedRecord? Ahead)> FindAsync(LatticeLock own, CancellationToken cancellation) =>
-        await FindInAsync(ILimitedScans.EndsOf(_client, Range, cancellation), own).ConfigureAwait(false) is { IsQueued: true } atEnd
-            ? atEnd
-            : await FindInAsync(_client.ScanAsync(Range.From, Range.To, keysOnly: true, cancellation: cancellation), own)
-                .ConfigureAwait(false);
+    private async Task<(bool IsQueued, ScannedRecord? Ahead)> FindAsync(LatticeLock own, CancellationToken cancellation)
+    {
+        ScannedRecord[] ends = await ReadAsync("ends", () => ILimitedScans.EndsOf(_client, Range, CancellationToken.None))
+            .ConfigureAwait(false);
+        if (FindIn(ends, own) is { IsQueued: true } atEnd)
+        {
+            return atEnd;
+        }
 
-    private static async Task<(bool IsQueued, ScannedRecord? Ahead)> FindInAsync(IAsyncEnumerable<ScannedRecord> queue, LatticeLock own)
+        return FindIn(await ReadAsync("all", () => _client.ScanAsync(Range.From, Range.To, keysOnly: true)).ConfigureAwait(false), own);
+
+        Task<ScannedRecord[]> ReadAsync(string part, Func<IAsyncEnumerable<ScannedRecord>> scan)
+        {
+            Task<ScannedRecord[]> reading = SharedScans.Of(_client).ReadAsync(_prefix + part, scan);
+            TaskWaits.Observe(reading);
+            return reading.WaitAsync(cancellation);
+        }
+    }
+
+    private static (bool IsQueued, ScannedRecord? Ahead) FindIn(ScannedRecord[] queue, LatticeLock own)
     {
         (bool isQueued, ScannedRecord? ahead) = (false, null);
-        await foreach (ScannedRecord found in queue.ConfigureAwait(false))
+        foreach (ScannedRecord found in queue)
         {
             ulong revision = found.Record.Revision;
             isQueued |= revision == own.FencingToken && found.Key.Span.SequenceEqual(own.Guard.Key.Span);
@@ -140,25 +154,33 @@ internal sealed class ContenderQueue
         return (isQueued, ahead);
     }
 
-    private async Task WaitForChangeAsync(ScannedRecord ahead, TimeSpan longest, CancellationToken cancellation)
+    /// <summary>A group that receives slots reports no expiry until the move ends. So the record is also read again now and then.</summary>
+    private async Task WaitForChangeAsync(ScannedRecord ahead, TimeSpan betweenReads, CancellationToken cancellation)
     {
-        // The read finds a change before the token, and the watch one after it.
         var key = KeyRange.Key(ahead.Key);
-        WatchToken token = await _client.GetWatchTokenAsync(key, cancellation).ConfigureAwait(false);
-        if ((await _client.GetAsync(ahead.Key, cancellation: cancellation).ConfigureAwait(false))?.Revision != ahead.Record.Revision)
+        for (bool hasChanged = false; !hasChanged; )
         {
-            return;
+            // The read finds a change before the token, and the watch one after it.
+            WatchToken token = await _client.GetWatchTokenAsync(key, cancellation).ConfigureAwait(false);
+            LatticeRecord? now = await _client.GetAsync(ahead.Key, cancellation: cancellation).ConfigureAwait(false);
+            hasChanged =
+                now?.Revision != ahead.Record.Revision || await WatchAsync(key, token, betweenReads, cancellation).ConfigureAwait(false);
         }
+    }
 
+    /// <summary>Returns whether the key has changed in time.</summary>
+    private async Task<bool> WatchAsync(KeyRange key, WatchToken token, TimeSpan longest, CancellationToken cancellation)
+    {
         using var timeout = new CancellationTokenSource(longest, IClientClock.Of(_client));
         using var watching = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
             await _client.WatchAsync(key, token, cancellation: watching.Token).FirstAsync(watching.Token).ConfigureAwait(false);
+            return true;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // A group that receives slots reports no expiry until the move ends. The next scan notices it.
+            return false;
         }
     }
 }

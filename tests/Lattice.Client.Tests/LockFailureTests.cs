@@ -1,5 +1,6 @@
 using System.Reflection;
 using Lattice.Client.Core.Coordination;
+using Lattice.Grains.Requests;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lattice.Client.Tests;
@@ -88,6 +89,42 @@ public sealed class LockFailureTests
 
         await using LatticeLock next = await waiter.WaitAsync(TimeSpan.FromMinutes(1));
         Assert.True(next.FencingToken > holder.FencingToken);
+    }
+
+    [Fact]
+    public async Task Waiters_that_join_at_once_share_their_scans_and_do_not_repeat_them_while_they_wait()
+    {
+        const int Waiters = 200;
+        LatticeLock holder = await _store.LockAsync("job", Lasting);
+        var answering = new TaskCompletionSource();
+        (int scans, int watches) = (0, 0);
+        ILatticeClient client = Intercept(
+            (called, arguments) =>
+            {
+                object? result = called.Invoke(_store, arguments);
+                Interlocked.Add(ref watches, called.Name == "WatchAsync" ? 1 : 0);
+                return called.Name == "ScanAsync" ? HoldAsync((IAsyncEnumerable<ScannedRecord>)result!) : result;
+            }
+        );
+        LatticeLockOptions brief = new() { TimeToLive = TimeSpan.FromSeconds(3) };
+        Task[] turns = [.. Enumerable.Range(0, Waiters).Select(async _ => await (await client.LockAsync("job", brief)).DisposeAsync())];
+
+        answering.SetResult();
+        Eventually.Holds(() => Volatile.Read(ref watches), begun => begun >= 2 * Waiters, TimeSpan.FromMinutes(1), () => "all watch again");
+
+        Assert.InRange(scans, 1, Waiters / 2);
+        await holder.DisposeAsync();
+        await Task.WhenAll(turns).WaitAsync(TimeSpan.FromMinutes(1));
+
+        async IAsyncEnumerable<ScannedRecord> HoldAsync(IAsyncEnumerable<ScannedRecord> scan)
+        {
+            Interlocked.Increment(ref scans);
+            await answering.Task;
+            await foreach (ScannedRecord found in scan)
+            {
+                yield return found;
+            }
+        }
     }
 
     [Theory]
