@@ -13,8 +13,9 @@ namespace Lattice.Orleans.Indexes;
 /// <summary>Reads the states that a range of entries names.</summary>
 internal sealed class IndexReader<TState>(IndexMonitor monitor)
 {
-    // The states of this many entries are read concurrently. A caller that shows a page needs no more.
+    // The states of this many entries are read concurrently, unless they are large. A caller that shows a page needs no more.
     private const int PageSize = 32;
+    private const int PageBytes = 1 << 20;
 
     private readonly StateIndex _index = monitor.Index;
 
@@ -86,15 +87,35 @@ internal sealed class IndexReader<TState>(IndexMonitor monitor)
         }
     }
 
+    private async IAsyncEnumerable<ScannedRecord[]> PagesOfAsync(IAsyncEnumerable<ScannedRecord> entries)
+    {
+        List<ScannedRecord> page = [];
+        await foreach (ScannedRecord entry in entries.ConfigureAwait(false))
+        {
+            page.Add(entry);
+            if (page.Count == PageSize || page.Count * _index.UsualStateBytes >= PageBytes)
+            {
+                yield return [.. page];
+                page.Clear();
+            }
+        }
+
+        if (page.Count > 0)
+        {
+            yield return [.. page];
+        }
+    }
+
     private async IAsyncEnumerable<(ReadOnlyMemory<byte> Entry, StoredState<TState> State)> ReadOwnersAsync(
         IAsyncEnumerable<ScannedRecord> entries,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        await foreach (ScannedRecord[] page in entries.Chunk(PageSize).ConfigureAwait(false))
+        await foreach (ScannedRecord[] page in PagesOfAsync(entries).ConfigureAwait(false))
         {
             ReadState?[] owners = await Task.WhenAll(page.Select(entry => _index.ReadOwnerAsync(entry.Record, cancellation)))
                 .ConfigureAwait(false);
+            _index.UsualStateBytes = owners.Average(owner => owner?.Bytes?.Length ?? 0);
             foreach ((ScannedRecord entry, ReadState? owner) in page.Zip(owners))
             {
                 // The state may have changed or expired since its entry was read.

@@ -54,6 +54,9 @@ internal sealed class StateIndex
     /// <inheritdoc cref="AnnouncedIndex.DisagreesWith"/>
     public string? DisagreesWith { get; set; }
 
+    /// <summary>The mean size of the states that a lookup has read last. Before the first one, they count as large.</summary>
+    public double UsualStateBytes { get; set; } = double.PositiveInfinity;
+
     public void Follow(IndexLayout? layout) => _place = PlaceOf(layout?.Id ?? Folder + DeclaredName, layout);
 
     /// <summary>Reads the states in the index. Some kinds of them may be hosted only by other silos.</summary>
