@@ -93,7 +93,8 @@ internal static class RecommendedActions
                     + "and 'lattice admin incidents' lists the incident.",
                 "Apply the suggested fix.",
                 $"Restore the node from a backup that predates the fault: 'lattice restore {report.Node} FILE'. "
-                    + $"Or rebuild it from the other nodes: 'lattice admin clear-divergence {report.Node} --yes'.",
+                    + "Or, if 'lattice status' shows a quorum without it, rebuild it from the other nodes: "
+                    + $"'lattice admin clear-divergence {report.Node} --yes'.",
                 $"Start it: 'sudo systemctl start lattice@{report.Node}'.",
                 $"Watch it until the cluster is Healthy: 'lattice status {report.Node} --verbose'. "
                     + $"Then verify its data: 'lattice admin verify {report.Node}'.",

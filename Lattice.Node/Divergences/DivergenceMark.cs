@@ -6,6 +6,8 @@ namespace Lattice.Node.Divergences;
 /// <summary>The divergence report in a node's data directory. It keeps the node from starting until the divergence is cleared.</summary>
 public sealed class DivergenceMark(NodeSettings settings, IDisk disk)
 {
+    private const string IfOthersServe = " if they have a quorum without it";
+
     private readonly string _data = settings.Storage.DataDirectory;
 
     internal string ReportPath => Path.Combine(_data, DivergenceReportFile.FileName);
@@ -58,9 +60,9 @@ public sealed class DivergenceMark(NodeSettings settings, IDisk disk)
     private string RemedyWithPeers() =>
         HasConfigurationFile
             ? $"restore a backup with 'lattice restore {settings.Node} FILE', or let the node copy all "
-                + $"data from the other nodes with 'lattice admin clear-divergence {settings.Node} --yes'"
+                + $"data from the other nodes with 'lattice admin clear-divergence {settings.Node} --yes'{IfOthersServe}"
             : "let the node copy all data from the other nodes with 'lattice admin clear-divergence "
-                + $"{settings.Node} --data-dir {_data} --yes'";
+                + $"{settings.Node} --data-dir {_data} --yes'{IfOthersServe}";
 }
 
 /// <summary>The node has an uncleared divergence. The message contains the remedy.</summary>
