@@ -65,6 +65,10 @@
     - { name: Archive, href: internals/archive.md }
     - { name: Standby, href: internals/standby.md }
     - { name: Withdrawals, href: internals/withdrawals.md }
+    - { name: Memory, href: internals/memory.md }
+    - { name: Connections, href: internals/connections.md }
+    - { name: Balancing, href: internals/balancing.md }
+    - { name: The page's API, href: internals/page.md }
     - { name: Wire formats, href: internals/wire-format.md }
     - { name: State format, href: internals/state-format.md }
     - { name: Layout of an application, href: internals/layout.md }

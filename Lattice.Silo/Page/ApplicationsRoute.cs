@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Silo.Page;
 
-/// <summary>The answer of <c>/api/applications</c>, documented in <c>docs/page.md</c>.</summary>
+/// <summary>The answer of <c>/api/applications</c>, documented in <c>docs/internals/page.md</c>.</summary>
 /// <remarks><c>Hidden</c> says why errors and obstacles are left out. It is null if they are shown.</remarks>
 internal sealed record ApplicationsReport(
     ApplicationReport[] Applications,

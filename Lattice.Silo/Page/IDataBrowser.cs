@@ -10,7 +10,7 @@ internal interface IDataBrowser
     Task<DataReport> ListAsync(byte[] prefix, byte[] from, CancellationToken cancellation);
 }
 
-/// <summary>Records for the data tab, documented in <c>docs/page.md</c>. Keys and values are hexadecimal.</summary>
+/// <summary>Records for the data tab, documented in <c>docs/internals/page.md</c>. Keys and values are hexadecimal.</summary>
 internal sealed record DataReport(IReadOnlyList<DataRecord> Records, string? Next, bool HasEtcd = false);
 
 /// <summary>The revision is text, because it can exceed the integers of JavaScript.</summary>

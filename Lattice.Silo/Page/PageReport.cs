@@ -4,7 +4,7 @@ using Lattice.Silo.Status;
 
 namespace Lattice.Silo.Page;
 
-/// <summary>JSON format of <c>/api/cluster</c>, documented in <c>docs/page.md</c>. Fields may only be added.</summary>
+/// <summary>JSON format of <c>/api/cluster</c>, documented in <c>docs/internals/page.md</c>. Fields may only be added.</summary>
 internal sealed record PageReport
 {
     /// <summary>Maximum number of operations: running ones first, then the latest completed ones.</summary>
