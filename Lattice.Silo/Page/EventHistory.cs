@@ -55,19 +55,16 @@ internal sealed partial class EventHistory(
 
     private IEnumerable<string> Failures()
     {
-        foreach (int node in members.Others())
+        // A peer that has never answered is no news.
+        foreach (int node in members.Others().Where(node => links.Of(node).RoundTripUs > 0))
         {
-            // A peer that has never answered is no news.
             (bool isAlive, Silence? silence) = (links.Of(node).Alive, links.Of(node).Silence);
-            if (_isAlive.TryGetValue(node, out bool wasAlive) && wasAlive != isAlive)
+            if (_isAlive.GetValueOrDefault(node, true) != isAlive)
             {
                 yield return isAlive ? $"Node {node} answers again." : $"Node {node} stopped answering: {silence?.Reason}.";
             }
 
-            if (isAlive || wasAlive)
-            {
-                _isAlive[node] = isAlive;
-            }
+            _isAlive[node] = isAlive;
         }
     }
 

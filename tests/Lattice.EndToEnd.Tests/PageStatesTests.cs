@@ -21,8 +21,9 @@ public sealed class PageStatesTests
         cluster.WaitUntilHealthy();
         BrowserPage page = await OpenAsync(browser, cluster.PageOf(3));
 
-        // A node reports the loss only of a peer that it has seen.
-        await page.WaitForAsync(@"/Up\n([3-9]|\d\d) s/.test(document.querySelector('[data-node=""3""]')?.innerText)", Timeout);
+        // A node reports the loss only of a peer that has answered it.
+        const string Link = "document.querySelector('#links tbody tr:nth-child(3) td:nth-of-type(2)')?.innerText";
+        await page.WaitForAsync($@"/^\d/.test({Link})", Timeout);
         cluster[2].Kill();
         await page.ShowsAsync("events", "Node 2 stopped answering");
 
