@@ -71,7 +71,7 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public async Task A_removed_node_with_groups_of_an_abandoned_history_can_be_added_again()
     {
-        string output = await PassAsync(new(Mode.Archive, [1080]));
+        string output = await PassAsync(new(Mode.Archive, [1089]));
 
         Assert.All(["operations: RemoveNode Done", "repairs: nodes added again", "repairs: bad nodes emptied"], name =>
             Assert.Contains(name, output, StringComparison.Ordinal)
