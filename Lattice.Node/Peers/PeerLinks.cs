@@ -44,7 +44,7 @@ public sealed class PeerLinks(TimeProvider time)
         internal RateWindow ReceiveRate { get; } = new(time);
 
         /// <summary>Moving average of the round-trip time in microseconds; 0 before the first measurement.</summary>
-        internal double RoundTripUs => Volatile.Read(ref _roundTripUs);
+        public double RoundTripUs => Volatile.Read(ref _roundTripUs);
 
         /// <summary>Whether the latest ping succeeded.</summary>
         public bool Alive { get; private set; }
