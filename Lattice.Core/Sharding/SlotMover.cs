@@ -169,7 +169,8 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     {
         _isCancelled = true;
         _failure = new SlotMoveException(
-            $"Group {group} has missed the end of an earlier move, as after a restore from backups of different ages. The move is cancelled."
+            $"Group {group} has missed the end of an earlier move, as after a restore from backups of different ages. "
+                + "The move is cancelled."
         );
         return DropOrderAsync(to);
     }

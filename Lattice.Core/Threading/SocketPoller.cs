@@ -17,6 +17,10 @@ public sealed class SocketPoller : IDisposable
     [ThreadStatic]
     private static int? _bytesLeft;
 
+    // Completes after the reader has returned. Earlier, its callers might find it finished, and go on here.
+    [ThreadStatic]
+    private static TaskCompletionSource? _leaving;
+
     private readonly ConcurrentDictionary<uint, PolledSocket> _sockets = new();
     private readonly Epoll? _whileBusy;
     private uint _lastId;
@@ -41,7 +45,9 @@ public sealed class SocketPoller : IDisposable
 
     /// <summary>Continues on the thread pool, if a read has led here. Call it before code that may block or take long.</summary>
     public static ConfiguredTaskAwaitable LeaveAsync() =>
-        Task.CompletedTask.ConfigureAwait(IsServing ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+        (IsServing ? (_leaving ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask).ConfigureAwait(
+            false
+        );
 
     /// <summary>Returns the stream of a socket that has not been read yet. Dispose of it together with the socket.</summary>
     public NetworkStream Open(Socket socket)
@@ -82,7 +88,8 @@ public sealed class SocketPoller : IDisposable
                 {
                     _bytesLeft = BytesPerSocket;
                     socket.Signal(continuesHere: socket.IsUrgent && served++ < SocketsPerWait);
-                    _bytesLeft = null;
+                    _leaving?.SetResult();
+                    (_bytesLeft, _leaving) = (null, null);
                 }
             }
         }
