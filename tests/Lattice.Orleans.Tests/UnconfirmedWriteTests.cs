@@ -94,7 +94,9 @@ public sealed class UnconfirmedWriteTests : IDisposable
     private async Task<GrainState<Cart>> WriteAsync(string item)
     {
         var state = new GrainState<Cart>(new Cart { Item = item });
-        await Storage.WriteStateAsync("cart", _grain, state);
+
+        // The first call also connects and checks the classes, which may take longer than the short timeout of these tests.
+        await RepeatAsync(() => Storage.WriteStateAsync("cart", _grain, state));
         return state;
     }
 
