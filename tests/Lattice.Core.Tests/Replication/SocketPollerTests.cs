@@ -107,7 +107,11 @@ public sealed class SocketPollerTests : IDisposable
         async Task<string?> ReadAsync()
         {
             await _stream.ReadExactlyAsync(new byte[1]).ConfigureAwait(false);
-            return Thread.CurrentThread.Name;
+            string? reader = Thread.CurrentThread.Name;
+
+            // The test would otherwise go on on that thread, and wait there for its end.
+            await SocketPoller.LeaveAsync();
+            return reader;
         }
     }
 }
