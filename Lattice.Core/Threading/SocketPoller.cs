@@ -17,7 +17,7 @@ public sealed class SocketPoller : IDisposable
     [ThreadStatic]
     private static int? _bytesLeft;
 
-    // Completes after the reader has returned. Earlier, its callers might find it finished, and go on here.
+    // Completes only after the reader has returned. If it ran on the pool before that, its callers could continue on this thread.
     [ThreadStatic]
     private static TaskCompletionSource? _leaving;
 
@@ -44,10 +44,16 @@ public sealed class SocketPoller : IDisposable
     internal Epoll? OfReplicas { get; }
 
     /// <summary>Continues on the thread pool, if a read has led here. Call it before code that may block or take long.</summary>
-    public static ConfiguredTaskAwaitable LeaveAsync() =>
-        (IsServing ? (_leaving ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask).ConfigureAwait(
-            false
-        );
+    public static ConfiguredTaskAwaitable LeaveAsync()
+    {
+        if (!IsServing)
+        {
+            return Task.CompletedTask.ConfigureAwait(false);
+        }
+
+        _leaving ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _leaving.Task.ConfigureAwait(false);
+    }
 
     /// <summary>Returns the stream of a socket that has not been read yet. Dispose of it together with the socket.</summary>
     public NetworkStream Open(Socket socket)
