@@ -89,7 +89,7 @@ $dry_run && exit 0
 cat <<'END'
 Installed. Next, once for the whole cluster, create the credentials and the configuration of all hosts:
   lattice cert init /root/lattice-setup --peer 1=HOST:5001 --peer 2=HOST:5001 --peer 3=HOST:5001
-Copy this host's files to /etc/lattice, as that command says (docs/operations/security.md). Then, for node N of this machine:
+Copy this host's files to /etc/lattice, as that command says (docs/getting-started.md). Then, for node N of this machine:
   systemctl enable --now lattice@N
 Members of the group 'lattice' may then use the commands without sudo (usermod -aG lattice USER, then log in again).
 On one machine:

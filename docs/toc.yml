@@ -1,76 +1,76 @@
-- { name: All pages, href: README.md }
-- { name: Getting started, href: getting-started.md }
-- { name: Concepts, href: concepts.md }
-- { name: Tutorial, href: tutorial.md }
-- { name: Comparison, href: comparison.md }
-- { name: Limits and sizing, href: limits.md }
-- { name: Performance, href: performance.md }
-- { name: What is tested, href: testing.md }
-- name: Develop an application
+- name: Start
   items:
-    - { name: Client, href: client.md }
-    - name: Orleans
-      href: orleans.md
-      items:
-        - { name: First grain, href: orleans/first-grain.md }
-        - { name: Grain states, href: orleans/states.md }
-        - { name: Deploy a new version, href: orleans/deploy.md }
-        - { name: Serialization of states, href: orleans/serialization.md }
-        - { name: List and find grains, href: orleans/find.md }
-        - { name: Save a state with its events, href: orleans/outbox.md }
-        - { name: Event sourcing, href: orleans/event-sourcing.md }
-        - { name: Transactions of grains, href: orleans/transactions.md }
-        - { name: Streams, href: orleans/streams.md }
-        - { name: Move from another storage, href: orleans/move.md }
-        - { name: Restore an application or a grain, href: orleans/restore.md }
-        - { name: Configure the providers, href: orleans/configuration.md }
-        - { name: Test grains, href: orleans/testing.md }
-        - { name: Run a node inside an application, href: orleans/embedding.md }
-        - { name: Call shards and grains of a node, href: orleans/calls.md }
+    - { name: Getting started, href: getting-started.md }
+    - { name: First grain, href: orleans/first-grain.md }
+    - { name: Concepts, href: concepts.md }
+    - { name: Tutorial, href: tutorial.md }
     - { name: Aspire, href: aspire.md }
+- name: Records
+  items:
+    - { name: The .NET client, href: client.md }
+    - { name: Watch changes, href: client/watch.md }
+    - { name: Leases, href: client/leases.md }
+    - { name: Locks, href: client/locks.md }
+    - { name: Leader election, href: client/leader-election.md }
+    - { name: Counters, href: client/counters.md }
+    - { name: Transactions, href: client/transactions.md }
+    - { name: Prefixes and pages, href: client/records.md }
+    - { name: Typed values, href: client/typed-values.md }
+    - { name: ASP.NET Core, href: client/aspnetcore.md }
+    - { name: Tests without a cluster, href: client/testing.md }
     - { name: HTTP API, href: http.md }
     - { name: Proxies, href: proxies.md }
-    - { name: Etcd's API, href: etcd.md }
-    - { name: Data model, href: data-model.md }
-    - { name: Verification, href: verification.md }
+    - { name: etcd's API, href: etcd.md }
     - { name: Import and export, href: import-export.md }
-- name: Operate a cluster
+- name: Orleans
   items:
-    - { name: Standalone or embedded, href: hosting.md }
-    - { name: Checklist for production, href: production.md }
+    - { name: Set up the providers, href: orleans.md }
+    - { name: Grain states, href: orleans/states.md }
+    - { name: Deploy a new version, href: orleans/deploy.md }
+    - { name: List and find grains, href: orleans/find.md }
+    - { name: Streams and the outbox, href: orleans/streams.md }
+    - { name: Journals, href: orleans/event-sourcing.md }
+    - { name: Test grains, href: orleans/testing.md }
+    - { name: Run a node inside an application, href: orleans/embedding.md }
+    - { name: Move from another storage, href: orleans/move.md }
+- name: Set-up
+  items:
     - { name: Deployment, href: deployment.md }
     - { name: Kubernetes, href: kubernetes.md }
     - { name: Access, href: operations/security.md }
-    - { name: Several applications, href: operations/applications.md }
-    - { name: Configuration, href: configuration.md }
-    - { name: Command line, href: cli.md }
-    - { name: JSON output, href: json-output.md }
-    - { name: Monitoring, href: monitoring.md }
-    - { name: Metrics, href: metrics.md }
-    - { name: Status page, href: page.md }
-    - { name: Operations, href: operations/README.md }
-    - { name: Continuous archive, href: operations/archive.md }
-    - { name: Standby in a second region, href: operations/standby.md }
-    - { name: Scale out, href: operations/scaling.md }
-    - { name: Software update, href: operations/software-update.md }
-    - { name: Upgrades, href: upgrades.md }
-- name: Work on Lattice itself
+    - { name: Checklist for production, href: production.md }
+- name: Operations
   items:
-    - { name: Contributing, href: ../CONTRIBUTING.md }
-    - { name: Architecture, href: internals/architecture.md }
-    - { name: Transactions, href: internals/transactions.md }
-    - { name: Watches, href: internals/watches.md }
-    - { name: Verification, href: internals/verification.md }
-    - { name: Formats and versions, href: internals/versions.md }
-    - { name: Archive, href: internals/archive.md }
-    - { name: Standby, href: internals/standby.md }
-    - { name: Withdrawals, href: internals/withdrawals.md }
-    - { name: Memory, href: internals/memory.md }
-    - { name: Connections, href: internals/connections.md }
-    - { name: Balancing, href: internals/balancing.md }
-    - { name: The page's API, href: internals/page.md }
-    - { name: Wire formats, href: internals/wire-format.md }
-    - { name: State format, href: internals/state-format.md }
-    - { name: Layout of an application, href: internals/layout.md }
-    - { name: Versions of stored classes, href: internals/classes.md }
-    - { name: Exact JSON, href: internals/exact-json.md }
+    - { name: "Backup, archive and restore", href: operations/backup.md }
+    - { name: Standby in a second region, href: operations/standby.md }
+    - { name: Failures, href: operations/troubleshooting.md }
+    - { name: Change the cluster, href: operations/changes.md }
+    - { name: Upgrades, href: upgrades.md }
+    - { name: Monitoring and alerts, href: operations/alerts.md }
+- name: Decide
+  items:
+    - { name: Limits and sizing, href: limits.md }
+    - { name: Performance, href: performance.md }
+    - { name: Comparison, href: comparison.md }
+    - { name: What is tested, href: testing.md }
+- name: Reference
+  items:
+    - { name: Settings, href: configuration.md }
+    - { name: Commands, href: cli.md }
+    - { name: Metrics, href: metrics.md }
+    - { name: JSON output, href: json-output.md }
+    - { name: Glossary, href: reference/glossary.md }
+    - { name: Data model, href: data-model.md }
+    - { name: Verification, href: verification.md }
+    - { name: Limits, href: reference/limits.md }
+    - { name: Client, href: reference/client.md }
+    - { name: HTTP, href: reference/http.md }
+    - { name: etcd, href: reference/etcd.md }
+    - { name: Import, href: reference/import.md }
+    - { name: Orleans, href: reference/orleans.md }
+    - { name: Embedding, href: reference/embedding.md }
+    - { name: Deployment, href: reference/deployment.md }
+    - { name: Access, href: reference/access.md }
+    - { name: Archive and recovery, href: reference/archive.md }
+    - { name: Logs and traces, href: reference/telemetry.md }
+    - { name: Status page, href: page.md }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Lattice.Core.Disk;
 
 namespace Lattice.Cli.Tests;
 
@@ -8,7 +9,7 @@ internal static class SourceTree
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private static readonly Lazy<string[]> Sources = new(() =>
-        [.. Directory.GetDirectories(Repository.Root, "Lattice*").SelectMany(Repository.SourcesIn).Select(File.ReadAllText)]
+        [.. Directory.GetDirectories(Repository.Root, "Lattice*").SelectMany(Repository.SourcesIn).Select(Read)]
     );
 
     /// <summary>Returns the text in the arguments of every call.</summary>
@@ -28,4 +29,8 @@ internal static class SourceTree
         var declaration = new Regex($@"\bclass\s+{type.Name}\b", RegexOptions.None, Timeout);
         return Assert.Single(Sources.Value, source => declaration.IsMatch(source));
     }
+
+    /// <summary>Reads a source with the advice that its messages share, which would otherwise count as an unknown value.</summary>
+    private static string Read(string file) =>
+        File.ReadAllText(file).Replace("{Remedies.TakeDataFromOthers}", Remedies.TakeDataFromOthers, StringComparison.Ordinal);
 }

@@ -6,7 +6,7 @@ using Lattice.Silo.Hosting;
 
 namespace Lattice.Cli.Tests;
 
-/// <summary>The runbook quotes every message with which a node refuses to start.</summary>
+/// <summary>Every message with which a node refuses to start says what to do, or else the runbook does.</summary>
 public sealed partial class TroubleshootingTests
 {
     // Shorter ones occur in several messages.
@@ -20,21 +20,23 @@ public sealed partial class TroubleshootingTests
         "Remove revoked tokens from it",
         "lists the existing ones",
         "a power failure may undo that",
+        "The command needs free space",
     ];
 
     [Fact]
-    public void Every_refused_start_is_in_the_runbook()
+    public void Every_refused_start_gives_an_instruction_or_is_in_the_runbook()
     {
         string page = File.ReadAllText(Path.Combine(Repository.Root, "docs/operations/troubleshooting.md"));
         string[] missing =
         [
             .. Refusals()
                 .Distinct()
+                .Where(m => !Instruction().IsMatch(m))
                 .Where(m =>
                     Fragments(m) is { Length: > 0 } f && !Array.Exists(f, page.Contains) && !Array.Exists(OfTokenCommands, m.Contains)
                 ),
         ];
-        Assert.True(missing.Length == 0, $"The page does not quote:\n{string.Join('\n', missing)}");
+        Assert.True(missing.Length == 0, $"These messages do not say what to do, and the page does not quote them:\n{string.Join('\n', missing)}");
     }
 
     [Fact]
@@ -74,4 +76,13 @@ public sealed partial class TroubleshootingTests
 
     [GeneratedRegex(@"(?<=[^.])\. |(?<=\u2026) (?=[A-Z])", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
     private static partial Regex SentenceEnd();
+
+    /// <summary>A sentence or clause that begins with an imperative.</summary>
+    [GeneratedRegex(
+        @"(^|[.:;,\u2026] )(or |then )?"
+            + "(check|choose|copy|correct|create|delete|free|give|install|let|move|remove|restart|restore|run|set|start|stop|wait) ",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 5000
+    )]
+    private static partial Regex Instruction();
 }

@@ -23,6 +23,9 @@ public sealed partial class ManualExamples
         // PackageTests builds and runs the first grain.
         IEnumerable<string> pages = Texts("docs/orleans", "*.md")
             .Concat(Texts("docs", "orleans.md"))
+            .Concat(Texts("docs/operations", "backup.md"))
+            .Concat(Texts("docs/reference", "embedding.md"))
+            .Concat(Texts("docs/reference", "orleans.md"))
             .Where(page => !page.StartsWith("# First grain", StringComparison.Ordinal));
         string[] examples = [.. pages.SelectMany(page => page.Split("```csharp").Skip(1)).Select(rest => rest.Split("```")[0])];
 

@@ -68,7 +68,7 @@ etcd:
 http:
   enabled: false
 
-# The continuous archive (docs/operations/archive.md). Credentials come from serviceAccountName or env.
+# The continuous archive (docs/operations/backup.md). Credentials come from serviceAccountName or env.
 archive:
   # s3://BUCKET/PREFIX or azblob://ACCOUNT/CONTAINER/PREFIX. Empty: no archive.
   target: ""
@@ -88,7 +88,7 @@ standby:
   encrypted: true
   delayMinutes: 0
 
-# halt: a diverged node waits for an operator. rebuild: it takes its data from the others (docs/operations/state-divergence.md).
+# halt: a diverged node waits for an operator. rebuild: it takes its data from the others (docs/operations/troubleshooting.md).
 onDivergence: halt
 
 # An existing service account, for example one that has a role for the bucket. Empty: the default one.

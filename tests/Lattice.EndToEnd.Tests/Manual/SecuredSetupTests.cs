@@ -6,8 +6,8 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>
-/// The secured setup of <c>docs/operations/security.md</c>: runs the commands of the page on three hosts prepared by
-/// <c>deploy/install.sh</c>.
+/// The secured setup of <c>docs/getting-started.md</c> and <c>docs/operations/security.md</c>: runs the commands of these pages on three
+/// hosts prepared by <c>deploy/install.sh</c>.
 /// </summary>
 [Full(Part.Procedures)]
 public sealed partial class SecuredSetupTests : IDisposable
@@ -109,7 +109,7 @@ public sealed partial class SecuredSetupTests : IDisposable
 
     private void SetUp()
     {
-        AsRoot(1, MarkdownPage.CodeBelow(Page, "## Set up")[0]);
+        AsRoot(1, MarkdownPage.CodeBelow("docs/getting-started.md", "## Run three hosts")[1]);
         WaitUntilHealthy();
     }
 
