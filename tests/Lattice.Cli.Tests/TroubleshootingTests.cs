@@ -36,7 +36,7 @@ public sealed partial class TroubleshootingTests
                     Fragments(m) is { Length: > 0 } f && !Array.Exists(f, page.Contains) && !Array.Exists(OfTokenCommands, m.Contains)
                 ),
         ];
-        Assert.True(missing.Length == 0, $"These messages do not say what to do, and the page does not quote them:\n{string.Join('\n', missing)}");
+        Assert.True(missing.Length == 0, $"These give no instruction, and the page does not quote them:\n{string.Join('\n', missing)}");
     }
 
     [Fact]
