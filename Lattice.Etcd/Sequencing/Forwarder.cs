@@ -25,6 +25,7 @@ internal sealed class Forwarder(IEtcdGroup group, TimeSpan timeout)
     {
         for (Task added = Queue.Added.Next; !draining.IsCancellationRequested; added = Queue.Added.Next)
         {
+            await ProposalQueue.LetReceivedCallsJoin();
             List<PendingProposal> batch = Queue.Take(BatchBytes);
             if (batch.Count == 0)
             {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Lattice.Etcd.Sequencing;
 
 /// <summary>A proposal that waits for its reply.</summary>
@@ -55,6 +57,12 @@ internal sealed class ProposalQueue
         Added.Pulse();
         return pending;
     }
+
+    /// <summary>
+    /// Lets the thread pool first run the calls that this process has received already, so that they join the next batch. The task that
+    /// the first proposal wakes would run before them, and take that one alone. An idle pool continues at once.
+    /// </summary>
+    public static YieldAwaitable LetReceivedCallsJoin() => Task.Yield();
 
     /// <summary>Takes the oldest proposal of each sender in turn. The first one may exceed the size.</summary>
     public List<PendingProposal> Take(int bytes)

@@ -30,6 +30,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         await using CancellationTokenRegistration closing = draining.Register(Queue.Close);
         while (!draining.IsCancellationRequested)
         {
+            await ProposalQueue.LetReceivedCallsJoin();
             Task added = Queue.Added.Next;
             List<PendingProposal> batch = Queue.Take(Math.Min(BatchBytes, journal.MaxMutationBytes));
             bool hasMore = false;

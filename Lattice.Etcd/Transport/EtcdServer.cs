@@ -22,7 +22,10 @@ internal sealed class EtcdServer : IAsyncDisposable
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stopping = new();
+    private readonly OwnConnection _own = new();
+    private readonly EtcdLayer _layer;
     private readonly WebApplication _app;
+    private Task _firstCalls = Task.CompletedTask;
 
     /// <param name="guard">Adds limits and TLS to connections.</param>
     /// <param name="transport">Creates the transport that accepts them.</param>
@@ -36,18 +39,20 @@ internal sealed class EtcdServer : IAsyncDisposable
         Func<HttpContext, RequestDelegate, Task> admit
     )
     {
+        _layer = layer;
         int maxMessageBytes = layer.Options.MaxRequestBytes + MessageOverhead;
         var gate = new Gatekeeper(layer, administration);
         var runner = new CallRunner(layer, gate, _stopping.Token);
         var grpc = new GrpcMethods(runner, table => AddMethods(table, layer, gate));
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, maxMessageBytes, guard));
-        builder.Services.AddSingleton(transport).AddSingleton<IHostLifetime, DetachedLifetime>();
+        builder.Services.AddSingleton(transport).AddSingleton<IConnectionListenerFactory>(_own);
+        builder.Services.AddSingleton<IHostLifetime, DetachedLifetime>();
         builder.Services.AddSingleton(grpc).AddSingleton<IServiceMethodProvider<GrpcMethods>>(grpc);
         builder.Services.AddRoutingCore().AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);
         _app = builder.Build();
-        _app.Use(admit);
         _app.MapGrpcService<GrpcMethods>();
+        _app.Use(admit).Use(new DirectRoutes(_app).ChooseAsync).UseRouting();
         AddMethods(new JsonGateway(_app, runner), layer, gate);
         HealthRoutes.Map(_app, layer);
 
@@ -69,18 +74,45 @@ internal sealed class EtcdServer : IAsyncDisposable
         new AuthService(layer, gate).AddTo(table);
     }
 
-    public Task StartAsync(CancellationToken cancellation) => _app.StartAsync(cancellation);
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        await _app.StartAsync(cancellation);
+        _firstCalls = Task.Run(MakeFirstCallsAsync, CancellationToken.None);
+    }
 
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
+        await _firstCalls;
         using var deadline = new CancellationTokenSource(StopTimeout);
         await _app.StopAsync(deadline.Token);
         await _app.DisposeAsync();
         _stopping.Dispose();
     }
 
-    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, int maxMessageBytes, Action<IConnectionBuilder> guard)
+    /// <summary>Loads the code of a call and of its way to the leader, with requests that change nothing.</summary>
+    private async Task MakeFirstCallsAsync()
+    {
+        try
+        {
+            await _own.CallAsync(_stopping.Token);
+            await _layer.ProposeAsync(new Proposal { TimeToLive = new() }, _stopping.Token);
+
+            // The first collection moves all that the start has left, and would stop the first clients for 50 ms.
+            GC.Collect(generation: 1);
+        }
+        catch (Exception) when (_stopping.IsCancellationRequested)
+        {
+            // The node stops.
+        }
+        catch (Exception e)
+        {
+            // Without a leader, this logs nothing.
+            _ = _layer.Log.Report(e);
+        }
+    }
+
+    private void Configure(KestrelServerOptions kestrel, IPEndPoint address, int maxMessageBytes, Action<IConnectionBuilder> guard)
     {
         kestrel.AddServerHeader = false;
         kestrel.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
@@ -93,6 +125,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         // One paused watch must not end the connection with its other streams. Pings find lost clients.
         kestrel.Limits.MinResponseDataRate = null;
         kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromMinutes(1);
+        kestrel.Listen(_own, listen => listen.Protocols = HttpProtocols.Http2);
         kestrel.Listen(address, listen =>
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;

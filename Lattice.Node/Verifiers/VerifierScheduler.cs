@@ -1,3 +1,4 @@
+using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Threading;
@@ -31,6 +32,16 @@ internal sealed class VerifierScheduler(
 
     // Comparisons in progress. Hundreds at once would time out, and delay the messages of Raft.
     private readonly SemaphoreSlim _slots = new(16);
+
+    /// <summary>
+    /// Compares the system group at once. Orleans needs a fifth of a second of processor time for the first call of a grain, which a
+    /// node can best spare before it has clients.
+    /// </summary>
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        _asking[SystemCatalog.Group] = Task.Run(() => AskAsync(SystemCatalog.Group), CancellationToken.None);
+        return base.StartAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public override void Dispose()
