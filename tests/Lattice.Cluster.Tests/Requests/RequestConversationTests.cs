@@ -10,6 +10,7 @@ using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
+using Lattice.Node.Verifiers;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
@@ -26,6 +27,9 @@ public sealed class RequestConversationTests(SharedNode shared) : IClassFixture<
     public async Task Client_requests_do_not_use_Orleans_calls()
     {
         await using var cluster = new InProcessCluster(nodes: 1);
+
+        // A verifier would activate the grain of its group.
+        cluster.ConfigureSilo = silo => silo.Services.Remove(silo.Services.Single(s => s.ImplementationType == typeof(VerifierScheduler)));
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         RequestReceiver receiver = cluster[1].Services.GetRequiredService<RequestReceiver>();
