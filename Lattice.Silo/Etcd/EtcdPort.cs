@@ -34,7 +34,10 @@ internal sealed class EtcdPort(IServiceProvider node) : IEtcdPort
     {
         // The other routes serve only health, version and metrics.
         bool isCall = HttpMethods.IsPost(request.Request.Method);
-        string? refusal = isCall ? request.Features.Get<Stranger>()?.Reject("a call to the etcd endpoint") : null;
+
+        // gRPC's library serves a method with any verb, but only with a content type.
+        bool mayReachMethod = isCall || request.Request.ContentType is not null;
+        string? refusal = mayReachMethod ? request.Features.Get<Stranger>()?.Reject("a call to the etcd endpoint") : null;
         bool isJudgedByToken = isCall && _hasTokens;
         refusal ??= isJudgedByToken ? null : _hosts.FindRefusal(request);
         return refusal is null ? route(request) : RefuseAsync(request, refusal);
