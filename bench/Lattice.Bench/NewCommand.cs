@@ -16,10 +16,10 @@ internal static class NewCommand
 
     private static readonly FirstLoad[] Loads =
     [
-        new("1 client, its first 3,000 puts", LatticePeer.PeerName, (store, cancellation) => PutAsync(store, 3000, cancellation)),
-        new("1 client, its first 15,000 puts", LatticePeer.PeerName, (store, cancellation) => PutAsync(store, 15_000, cancellation)),
-        new("64 clients, their first 5 s", LatticePeer.PeerName, (store, cancellation) => RunForAsync(store, seconds: 5, cancellation)),
-        new("etcd's API, 64 clients, 2 s", LatticeEtcdPeer.PeerName, (store, cancellation) => RunForAsync(store, seconds: 2, cancellation)),
+        new("one", "1 client, its first 3,000 puts", LatticePeer.PeerName, (store, stop) => PutAsync(store, 3000, stop)),
+        new("one-longer", "1 client, its first 15,000 puts", LatticePeer.PeerName, (store, stop) => PutAsync(store, 15_000, stop)),
+        new("many", "64 clients, their first 5 s", LatticePeer.PeerName, (store, stop) => RunForAsync(store, seconds: 5, stop)),
+        new("etcd", "etcd's API, 64 clients, 2 s", LatticeEtcdPeer.PeerName, (store, stop) => RunForAsync(store, seconds: 2, stop)),
     ];
 
     public static Command Create()
@@ -27,7 +27,13 @@ internal static class NewCommand
         var rounds = BenchOptions.Positive("--rounds", "Rounds per load and store; the report shows medians", 3);
         var secured = BenchOptions.Secured();
         var binary = BenchOptions.Binary();
-        var command = new Command("new", "Compares the first writes of new clusters of Lattice and etcd.") { rounds, secured, binary };
+        var loads = new Option<string>("--loads")
+        {
+            Description = "Loads, comma-separated",
+            DefaultValueFactory = _ => string.Join(',', Loads.Select(load => load.Id)),
+        };
+        loads.AcceptWords(Loads.Select(load => load.Id));
+        var command = new Command("new", "Compares the first writes of new clusters of Lattice and etcd.") { rounds, loads, secured, binary };
         command.SetAction(
             async (parsed, cancellation) =>
             {
@@ -35,8 +41,10 @@ internal static class NewCommand
                 var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 1, Verify: true) { HasTls = isSecured };
                 var table = new Table(1, "load", "lattice, writes/s", "etcd, writes/s", "lattice does");
 
+                IEnumerable<FirstLoad> chosen = Loads.IntersectBy(BenchOptions.Words(parsed.GetValue(loads)), load => load.Id);
+
                 // With tokens, etcd's API needs a login that the client of this program lacks.
-                foreach (FirstLoad load in Loads.Where(load => !isSecured || load.Peer == LatticePeer.PeerName))
+                foreach (FirstLoad load in chosen.Where(load => !isSecured || load.Peer == LatticePeer.PeerName))
                 {
                     (List<double> own, List<double> etcd) = ([], []);
                     for (int round = 1; round <= parsed.GetValue(rounds); round++)
@@ -84,8 +92,9 @@ internal static class NewCommand
         return (double)latencies.Counts.Sum() / seconds;
     }
 
+    /// <param name="Id">Its word in <c>--loads</c>.</param>
     /// <param name="Name">Its row.</param>
     /// <param name="Peer">The interface of Lattice that gets it.</param>
     /// <param name="RunAsync">Returns the writes of a second.</param>
-    private sealed record FirstLoad(string Name, string Peer, Func<IStoreClient, CancellationToken, Task<double>> RunAsync);
+    private sealed record FirstLoad(string Id, string Name, string Peer, Func<IStoreClient, CancellationToken, Task<double>> RunAsync);
 }
