@@ -30,6 +30,9 @@
     - { name: List and find grains, href: orleans/find.md }
     - { name: Streams and the outbox, href: orleans/streams.md }
     - { name: Journals, href: orleans/event-sourcing.md }
+    - { name: Durable Jobs, href: orleans/jobs.md }
+    - { name: Reports in SQL, href: orleans/reports.md }
+    - { name: Look at and correct one grain, href: orleans/correct.md }
     - { name: Test grains, href: orleans/testing.md }
     - { name: Run a node inside an application, href: orleans/embedding.md }
     - { name: Move from another storage, href: orleans/move.md }

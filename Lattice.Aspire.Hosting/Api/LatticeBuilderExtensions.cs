@@ -126,12 +126,40 @@ public static class LatticeBuilderExtensions
         ArgumentException.ThrowIfNullOrEmpty(program);
         LatticeResource cluster = builder.Resource;
         cluster.Executable = LatticeExecutable.Of(program, arguments, builder.ApplicationBuilder.AppHostDirectory);
-        foreach (LatticeNodeResource node in cluster.Nodes)
+        foreach (ExecutableResource process in cluster.Mirrors.Concat(cluster.Nodes))
         {
-            builder.ApplicationBuilder.CreateResourceBuilder(node).WithCommand(cluster.Executable.Command);
+            builder.ApplicationBuilder.CreateResourceBuilder(process).WithCommand(cluster.Executable.Command);
         }
 
         return builder;
+    }
+
+    /// <summary>Adds a process that runs <c>lattice mirror run</c>, and so keeps an application's data in tables of PostgreSQL.</summary>
+    /// <param name="builder">The cluster.</param>
+    /// <param name="name">Name of the resource.</param>
+    /// <param name="serviceId">The <c>ServiceId</c> of the Orleans application.</param>
+    /// <param name="database">A database of PostgreSQL, or its connection string.</param>
+    public static IResourceBuilder<ExecutableResource> AddMirror(
+        this IResourceBuilder<LatticeResource> builder,
+        [ResourceName] string name,
+        string serviceId,
+        IResourceBuilder<IResourceWithConnectionString> database
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(serviceId);
+        ArgumentNullException.ThrowIfNull(database);
+        LatticeResource cluster = builder.Resource;
+        IResourceBuilder<ExecutableResource> mirror = builder
+            .ApplicationBuilder.AddExecutable(name, cluster.Executable.Command, builder.ApplicationBuilder.AppHostDirectory)
+            .ExcludeFromManifest()
+            .WithArgs(context => Array.ForEach<string>([.. cluster.Executable.Arguments, "mirror", "run", serviceId], context.Args.Add))
+            .WithEnvironment(context => context.EnvironmentVariables[ClusterFolder.Variable] = cluster.Folder.Root)
+            .WithEnvironment("LATTICE_MIRROR_TO", database)
+            .WaitFor(builder)
+            .WaitFor(database);
+        cluster.Mirrors.Add(mirror.Resource);
+        return mirror;
     }
 
     /// <summary>Sets a key of the nodes' configuration file.</summary>

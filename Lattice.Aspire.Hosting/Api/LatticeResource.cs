@@ -34,6 +34,8 @@ public sealed class LatticeResource(string name) : Resource(name), IResourceWith
     /// <summary>Settings of all nodes by <c>SECTION.KEY</c>.</summary>
     internal Dictionary<string, object> Settings { get; } = new(StringComparer.Ordinal) { ["cluster.name"] = name };
 
+    internal List<ExecutableResource> Mirrors { get; } = [];
+
     internal void Add(LatticeNodeResource node) => _nodes.Add(node);
 
     internal void Remove(LatticeNodeResource node) => _nodes.Remove(node);

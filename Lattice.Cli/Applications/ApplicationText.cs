@@ -15,7 +15,12 @@ internal static class ApplicationText
             ["application", report.Service],
             .. report.Warnings.Select(warning => (string[])["warning", warning]),
             .. report.Silos.Select(silo => (string[])["silo", silo.Address, silo.Cluster, silo.Application]),
-            .. report.States.Select(state => (string[])["state", state.Name, state.Grain, state.Storage, $"{state.Records} records"]),
+            .. report.States.Select(state =>
+                (string[])[state.Kind, state.Name, state.Grain, state.Storage is "" ? "-" : state.Storage, $"{state.Records} records"]
+            ),
+            .. report.LargestStates!.Select(state => (string[])["large state", state.Name, state.Grain, $"{state.Bytes} bytes"]),
+            .. IfKnown(report.IsSearchPartial is true ? "Not all states were searched for large ones. Add --all-states." : null)
+                .Select(text => (string[])["note", text]),
             .. report.Indexes.Select(LineOf),
             .. report.Streams.SelectMany(LinesOf),
             .. report.Reminders!.Select(kind => (string[])["reminders", kind.Name ?? "(other names)", kind.Grain, $"{kind.Count}"]),

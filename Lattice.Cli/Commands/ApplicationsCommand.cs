@@ -20,6 +20,7 @@ internal sealed class ApplicationsCommand(Shell shell)
     };
     private readonly Argument<string> _provider = new("PROVIDER") { Description = "Name of the stream provider" };
     private readonly Argument<string> _class = new("CLASS") { Description = "Grain type, as 'applications show' prints it" };
+    private readonly Option<bool> _allStates = new("--all-states") { Description = "Search all states for the largest, not only 128 MiB" };
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask for confirmation" };
 
     public static Command Create(Shell shell) =>
@@ -38,7 +39,7 @@ internal sealed class ApplicationsCommand(Shell shell)
             shell,
             "show",
             "Prints silos, states, indexes, stream queues, dead letters and reminders. Without SERVICE: those of all applications.",
-            [_anyService],
+            [_anyService, _allStates],
             ShowAsync,
             DataOptions.Json
         );
@@ -87,6 +88,8 @@ internal sealed class ApplicationsCommand(Shell shell)
             // Explains a missing or damaged layout.
             await ReadLayoutAsync(call, service, cancellation);
             ApplicationReport report = await new ApplicationReader(call.Client, service, cancellation).ReadWithCensusAsync();
+            long searched = call.Parsed.GetValue(_allStates) ? long.MaxValue : LargestStates.UsualBytes;
+            report = await LargestStates.AddToAsync(report, call.Client, searched, cancellation);
             IEnumerable<string> lines = call.Json
                 ? [JsonSerializer.Serialize(report, CliJson.Lines.ApplicationReport)]
                 : ApplicationText.LinesOf(report).Select(columns => string.Join('\t', columns.Select(Escape)));
@@ -140,7 +143,7 @@ internal sealed class ApplicationsCommand(Shell shell)
             : throw NotFound($"The application has no stream provider '{Escape(provider)}'. 'lattice applications show' lists them.");
     }
 
-    private static async Task<Layout> ReadLayoutAsync(DataInvocation call, string service, CancellationToken cancellation)
+    public static async Task<Layout> ReadLayoutAsync(DataInvocation call, string service, CancellationToken cancellation)
     {
         try
         {

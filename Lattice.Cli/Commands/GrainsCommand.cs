@@ -1,40 +1,65 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Output;
-using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.GrainData;
 using Lattice.Grains.Requests;
 using Lattice.Silo.Records;
+using static Lattice.Cli.Commands.GrainArguments;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;
 
 /// <summary>JSON output of <c>lattice grains</c>, documented in <c>docs/json-output.md</c>.</summary>
-internal sealed record GrainReport(string Service, string State, string Type)
+internal sealed record GrainReport(string Service, string State, string Type, string Kind)
 {
     public long? Records { get; init; }
 
     public string? Grain { get; init; }
 
+    public DateTimeOffset? Time { get; init; }
+
     public ulong? Revision { get; init; }
 
     public DateTimeOffset? Expires { get; init; }
+
+    public long? Version { get; init; }
+
+    public string? EventType { get; init; }
+
+    public bool? Deleted { get; init; }
 
     public string? Value { get; init; }
 
     public string? ValueBase64 { get; init; }
 
-    public static GrainReport Of(StateGroup group) => new(group.Service, group.State, group.Type);
+    public static GrainReport Of(StateGroup group, string? key = null) =>
+        new(group.Service, group.State, group.Type, group.Kind) { Grain = key is null ? null : $"{group.Type}/{key}" };
+
+    public GrainReport With(LatticeRecord record) => this with { Revision = record.Revision, Expires = record.ExpiresAt };
+
+    public GrainReport WithValue(ReadOnlySpan<byte> value)
+    {
+        RecordReport text = new RecordReport().WithValue(value);
+        return this with { Value = text.Value, ValueBase64 = text.ValueBase64 };
+    }
+
+    public string ToJson() => JsonSerializer.Serialize(this, CliJson.Lines.GrainReport);
 }
 
-/// <summary><c>lattice grains</c>: reads the states that Orleans applications have stored.</summary>
+/// <summary><c>lattice grains</c>: reads and corrects the data that Orleans applications have stored.</summary>
 internal static class GrainsCommand
 {
-    private const string ServiceHelp = "Service id of the application";
-
     public static Command Create(Shell shell) =>
-        new("grains", "Lists and shows the stored states of Orleans grains.") { List(shell), Show(shell) };
+        new("grains", "Lists, shows and corrects the stored data of Orleans grains.")
+        {
+            List(shell),
+            Show(shell),
+            GrainHistoryCommand.Create(shell),
+            SiloCommands.Edit(shell),
+            SiloCommands.Find(shell),
+            SiloCommands.CheckIndex(shell),
+        };
 
     private static Command List(Shell shell)
     {
@@ -72,119 +97,77 @@ internal static class GrainsCommand
 
     private static async Task CountAsync(DataInvocation call, StateGroup group, LineBuffer lines, CancellationToken cancellation)
     {
-        long records = await CountCommand.CountAsync(call.Client, group.Prefix, cancellation);
-        await lines.WriteLineAsync(
-            call.Json ? Json(GrainReport.Of(group) with { Records = records }) : Line(group.Service, group.State, group.Type, $"{records}")
-        );
+        long records = await group.ScanAsync(call.Client, keysOnly: true, cancellation).LongCountAsync(cancellation);
+        GrainReport report = GrainReport.Of(group) with { Records = records };
+        await lines.WriteLineAsync(call.Json ? report.ToJson() : Line(group.Service, group.State, group.Type, $"{records}"));
     }
 
     private static async Task ListAsync(DataInvocation call, StateGroup group, LineBuffer lines, CancellationToken cancellation)
     {
-        (ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> end) = KeyRange.Prefix(group.Prefix);
-        await foreach (ScannedRecord found in call.Client.ScanAsync(prefix, end, cancellation: cancellation))
+        await foreach (ScannedRecord found in group.ScanAsync(call.Client, keysOnly: false, cancellation))
         {
-            if (!StateValue.IsCleared(found.Record.Value))
+            if (GrainReader.HasData(group, found.Record) && GrainRecord.Of(found.Key.Span) is { } place)
             {
-                string grain = $"{group.Type}/{Encoding.UTF8.GetString(found.Key.Span[prefix.Length..])}";
-                await lines.WriteLineAsync(call.Json ? Json(Describe(group, grain, found.Record)) : Line(grain, group.State));
+                GrainReport report = GrainReport.Of(group, place.Key).With(found.Record);
+                await lines.WriteLineAsync(call.Json ? report.ToJson() : Line(report.Grain!, group.State));
             }
         }
     }
 
     private static Command Show(Shell shell)
     {
-        var service = new Argument<string>("SERVICE") { Description = ServiceHelp };
-        var grain = new Argument<string>("GRAIN") { Description = "Id of the grain: TYPE/KEY" };
-        var name = new Option<string?>("--state") { Description = "Name of the state, if the grain has several", HelpName = "NAME" };
+        var arguments = new GrainArguments();
         return DataCommand.Create(
             shell,
             "show",
-            "Prints the state of a grain as its serializer has written it. Exit code 1 if there is none.",
-            [service, grain, name],
+            "Prints a state as its serializer has written it, or the events of a journal. Exit code 1 if there is none.",
+            arguments.All,
             async (call, cancellation) =>
             {
-                (string application, string id) = (call.Parsed.GetRequiredValue(service), call.Parsed.GetRequiredValue(grain));
-                if (id.Split('/', 2) is not [{ Length: > 0 } type, { Length: > 0 } key])
+                GrainReader reader = await arguments.FindAsync(call, cancellation);
+                var grain = GrainReport.Of(reader.Group, arguments.Parse(call.Parsed).Key);
+                try
                 {
-                    throw new CommandFailedException(
-                        ExitCodes.Usage,
-                        $"'{Line(id)}' is no grain id. Give TYPE/KEY, as 'grains list' prints it."
+                    await (
+                        reader.Group.Folder == Folders.Journals
+                            ? PrintEventsAsync(call, reader, grain)
+                            : PrintStateAsync(call, reader, grain, cancellation)
                     );
+                    return ExitCodes.Success;
                 }
-
-                IAsyncEnumerable<StateGroup> groups = call.Parsed.GetValue(name) is { } only
-                    ? new[] { new StateGroup(application, only, type) }.ToAsyncEnumerable()
-                    : StateGroups.FindAsync(call.Client, application, cancellation).Where(group => group.Type == type);
-                var states = new List<(StateGroup Group, LatticeRecord Record, ReadOnlyMemory<byte> Bytes)>();
-                await foreach (StateGroup group in groups)
+                catch (Exception e) when (StateParts.IsUnreadable(e))
                 {
-                    if (await ReadAsync(call.Client, group, key, cancellation) is ({ } record, { } bytes))
-                    {
-                        states.Add((group, record, bytes));
-                    }
+                    throw new CommandFailedException(ExitCodes.Negative, $"The {reader.Group.Kind} cannot be read. {e.Message}", e);
                 }
-
-                if (states is not [var state])
-                {
-                    string names = Line(string.Join(", ", states.Select(other => other.Group.State)));
-                    throw states.Count == 0
-                        ? NotFound($"The grain '{Line(id)}' has no stored state.")
-                        : new CommandFailedException(ExitCodes.Usage, $"The grain has the states {names}. Choose one with --state.");
-                }
-
-                RecordReport value = new RecordReport().WithValue(state.Bytes.Span);
-                if (call.Json)
-                {
-                    call.Shell.Out.WriteLine(
-                        Json(Describe(state.Group, id, state.Record) with { Value = value.Value, ValueBase64 = value.ValueBase64 })
-                    );
-                }
-                else
-                {
-                    await call.PrintAsync(state.Bytes, cancellation);
-                }
-
-                return ExitCodes.Success;
             },
             DataOptions.Json
         );
     }
 
-    private static async Task<(LatticeRecord?, ReadOnlyMemory<byte>?)> ReadAsync(
-        ILatticeClient client,
-        StateGroup group,
-        string key,
-        CancellationToken cancellation
-    )
+    private static async Task PrintStateAsync(DataInvocation call, GrainReader reader, GrainReport grain, CancellationToken cancellation)
     {
-        byte[] first = RecordKey.Of(
-            RecordKey.Prefix(group.Service, Folders.States),
-            Encoding.UTF8.GetBytes($"{group.Type}/{key}"),
-            group.State
-        );
-        try
+        (LatticeRecord record, ReadOnlyMemory<byte> state) = await reader.ReadStateAsync() ?? throw NotFound("The state was just cleared.");
+        if (call.Json)
         {
-            return await new StateParts(RecordKey.Prefix(group.Service, Folders.StateParts)).ReadAsync(client, first, cancellation);
+            call.Shell.Out.WriteLine(grain.With(record).WithValue(state.Span).ToJson());
+            return;
         }
-        catch (Exception e) when (e is InvalidDataException or InvalidOperationException or NotSupportedException)
+
+        await call.PrintAsync(state, cancellation);
+        if (call.Shell.IsErrorTerminal && reader.Group.Folder == Folders.States)
         {
-            throw new CommandFailedException(ExitCodes.Negative, $"The state cannot be read. {e.Message}", e);
+            call.Shell.Error.WriteLine($"revision {record.Revision}");
         }
     }
 
-    private static GrainReport Describe(StateGroup group, string grain, LatticeRecord record) =>
-        GrainReport.Of(group) with
+    private static async Task PrintEventsAsync(DataInvocation call, GrainReader reader, GrainReport grain)
+    {
+        await using var lines = new LineBuffer(call.Shell);
+        await foreach ((long version, PlainValue stored) in reader.ReadEventsAsync())
         {
-            Grain = grain,
-            Revision = record.Revision,
-            Expires = record.ExpiresAt,
-        };
-
-    private static CommandFailedException NotFound(string message) =>
-        new(ExitCodes.Negative, $"{message} 'lattice grains list' shows the services and grain types.");
-
-    private static string Line(params string[] columns) =>
-        string.Join('\t', columns.Select(text => ByteText.Escape(Encoding.UTF8.GetBytes(text))));
-
-    private static string Json(GrainReport report) => JsonSerializer.Serialize(report, CliJson.Lines.GrainReport);
+            GrainReport report = grain.WithValue(stored.Json ?? stored.Stored.Span) with { Version = version, EventType = stored.Type };
+            string value = stored.Json is null ? ByteText.Escape(stored.Stored.Span) : report.Value!;
+            await lines.WriteLineAsync(call.Json ? report.ToJson() : $"{version}\t{Line(stored.Type ?? "-")}\t{value}");
+        }
+    }
 }

@@ -31,6 +31,7 @@ internal static class LatticeCommand
             LeaseCommand.Create(shell),
             GrainsCommand.Create(shell),
             ApplicationsCommand.Create(shell),
+            MirrorCommand.Create(shell),
             ImportCommand.Create(shell),
             EtcdCommand.Create(shell),
             AdminCommand.Create(shell),

@@ -39,11 +39,8 @@ internal static class StatusQuery
             try
             {
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, deadline.Token, Attempt);
-                return WithFormerPrimary(
-                    await PollAsync(connection.Administration, ignoresArchive, deadline.Token),
-                    location,
-                    connection.Client
-                );
+                ClusterView view = await PollAsync(connection.Administration, ignoresArchive, deadline.Token);
+                return WithFormerPrimary(await WithMirrorsAsync(view, connection.Client, cancellation), location, connection.Client);
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested && IsNoAnswer(e))
             {
@@ -77,6 +74,26 @@ internal static class StatusQuery
     public static bool IsNoAnswer(Exception e) =>
         e is not LatticeAccessException
         && e is CommandFailedException or LatticeException or TimeoutException or OperationCanceledException;
+
+    /// <summary>The mirrors are in records, whose group may be unavailable. That must not delay the status.</summary>
+    private static async Task<ClusterView> WithMirrorsAsync(ClusterView view, LatticeClient client, CancellationToken cancellation)
+    {
+        if (view.Health is not (ClusterHealth.Healthy or ClusterHealth.Degraded))
+        {
+            return view;
+        }
+
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Attempt);
+        try
+        {
+            return view with { Mirrors = await MirrorReport.ReadAllAsync(client, deadline.Token) };
+        }
+        catch (Exception e) when (e is LatticeException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return view;
+        }
+    }
 
     /// <summary>Reports addresses of <c>--endpoints</c> that answer with an ended history. The cluster knows only its members.</summary>
     private static ClusterView WithFormerPrimary(ClusterView view, ClusterLocation location, LatticeClient client)

@@ -65,7 +65,9 @@ internal static class StatusText
             text.Append(line.ReplaceLineEndings(" ").Replace(". ", ".\n  ", StringComparison.Ordinal)).Append('\n');
         }
 
-        text.Append(PlacementText.Of(view.Placement)).Append(ArchiveText.Of(view.Archive));
+        text.Append(PlacementText.Of(view.Placement))
+            .Append(ArchiveText.Of(view.Archive))
+            .AppendJoin("", view.Mirrors.Select(MirrorText.Of));
         return text.Append("Verification: ").Append(VerificationText.Of(view)).Append('\n').Append(CredentialText.Of(view)).ToString();
     }
 

@@ -12,6 +12,9 @@ public sealed partial class LatticeClient
     internal async Task<Topology> GetTopologyAsync(CancellationToken cancellation) =>
         await _map.GetAsync(cancellation).ConfigureAwait(false);
 
+    /// <summary>Fetches the topology again in the background.</summary>
+    internal void RefreshTopology() => _map.Refresh();
+
     /// <summary>Reads the records of a range if they are one page of one group. Otherwise returns null.</summary>
     internal Task<IReadOnlyList<ScannedRecord>?> TryReadOnePageAsync(KeyRange range, CancellationToken cancellation) =>
         _map.ReadAsync(

@@ -65,6 +65,19 @@ public sealed class LatticeTransaction
     /// <inheritdoc cref="Operation.Expire"/>
     public LatticeTransaction Expire(string key, TimeSpan? timeToLive) => Then(Operation.Expire(Bytes(key), timeToLive));
 
+    /// <summary>Requires that a record of typed values is in the expected state.</summary>
+    public LatticeTransaction If<T>(LatticeValues<T> values, string key, Expected expected) => If(expected.Of(KeyOf(values, key)));
+
+    /// <summary>Sets a record of typed values.</summary>
+    public LatticeTransaction PutValue<T>(LatticeValues<T> values, string key, T value, TimeSpan? timeToLive = null) =>
+        Then(Operation.Put(KeyOf(values, key), values.Encode(value), timeToLive));
+
+    /// <summary>Deletes a record of typed values.</summary>
+    public LatticeTransaction Delete<T>(LatticeValues<T> values, string key) => Then(Operation.Delete(KeyOf(values, key)));
+
+    /// <summary>Reads a record of typed values. <see cref="LatticeValues{T}.Decode(string, LatticeRecord?)"/> returns its value.</summary>
+    public LatticeTransaction Get<T>(LatticeValues<T> values, string key) => Then(Operation.Get(KeyOf(values, key)));
+
     /// <summary>Runs the transaction. Each call runs it anew.</summary>
     /// <exception cref="LatticeException">It failed. After a <see cref="LatticeTimeoutException"/> its outcome is unknown.</exception>
     public async Task<LatticeTransactionResult> CommitAsync(CancellationToken cancellation = default)
@@ -74,6 +87,12 @@ public sealed class LatticeTransaction
             .ConfigureAwait(false);
         bool succeeded = result.Status == CommandStatus.Done;
         return new LatticeTransactionResult(succeeded, succeeded ? result.Revision : 0, result.Records);
+    }
+
+    private byte[] KeyOf<T>(LatticeValues<T> values, string key)
+    {
+        ArgumentNullException.ThrowIfNull(values);
+        return values.KeyFor(_client, key);
     }
 }
 

@@ -14,6 +14,12 @@ namespace Lattice.Client;
 /// <param name="ExpiresAt">Time of expiry; null if the record never expires.</param>
 public sealed record LatticeValue<T>(string Key, T Value, ulong Revision, DateTimeOffset? ExpiresAt);
 
+/// <summary>A page of <see cref="LatticeValues{T}"/>, in the order of the keys.</summary>
+/// <typeparam name="T">Type of the values.</typeparam>
+/// <param name="Values">The records.</param>
+/// <param name="Continuation">Requests the next page; null after the last one. Safe in URLs. It reveals the last key.</param>
+public sealed record ValuePage<T>(IReadOnlyList<LatticeValue<T>> Values, string? Continuation);
+
 /// <summary>A <see cref="Change"/> of <see cref="LatticeValues{T}"/>.</summary>
 /// <typeparam name="T">Type of the value.</typeparam>
 /// <param name="Kind">Kind of the change.</param>
@@ -62,6 +68,13 @@ public sealed class LatticeValues<T>(
     /// <summary>Reads a record. Returns null if it does not exist.</summary>
     public async Task<LatticeValue<T>?> GetAsync(string key, CancellationToken cancellation = default) =>
         Decode(key, await _client.GetAsync(key, cancellation: cancellation).ConfigureAwait(false));
+
+    /// <inheritdoc cref="RecordExtensions.GetManyAsync(ILatticeClient, IEnumerable{string}, CancellationToken)"/>
+    public async Task<IReadOnlyList<LatticeValue<T>?>> GetManyAsync(IEnumerable<string> keys, CancellationToken cancellation = default)
+    {
+        string[] wanted = [.. keys];
+        return [.. wanted.Zip(await _client.GetManyAsync(wanted, cancellation).ConfigureAwait(false), Decode)];
+    }
 
     /// <summary>Sets a record, and returns its new revision.</summary>
     public Task<ulong> PutAsync(string key, T value, TimeSpan? timeToLive = null, CancellationToken cancellation = default) =>
@@ -115,29 +128,55 @@ public sealed class LatticeValues<T>(
     public Task<bool> DeleteAsync(string key, CancellationToken cancellation = default) => _client.DeleteAsync(key, cancellation);
 
     /// <summary>Reads all records, in the order of their keys.</summary>
-    public IAsyncEnumerable<LatticeValue<T>> ScanAsync(CancellationToken cancellation = default) =>
-        _client.ScanAsync(cancellation: cancellation).Select(found => Decode(found.KeyText, found.Record)!);
+    public IAsyncEnumerable<LatticeValue<T>> ScanAsync(CancellationToken cancellation = default) => ScanPrefixAsync("", cancellation);
+
+    /// <summary>Reads the records whose keys begin with a text, in the order of their keys.</summary>
+    public IAsyncEnumerable<LatticeValue<T>> ScanPrefixAsync(string keyPrefix, CancellationToken cancellation = default) =>
+        _client.ScanPrefixAsync(keyPrefix, cancellation).Select(Decode);
+
+    /// <summary>Reads a page of the records whose keys begin with a text, which may be empty. A continuation never expires.</summary>
+    /// <exception cref="ArgumentException">The limit is not positive, or the continuation is not one of these keys.</exception>
+    public async Task<ValuePage<T>> ScanPageAsync(
+        string keyPrefix,
+        int limit,
+        string? continuation = null,
+        CancellationToken cancellation = default
+    )
+    {
+        RecordPage page = await _client.ScanPageAsync(keyPrefix, limit, continuation, cancellation).ConfigureAwait(false);
+        return new ValuePage<T>([.. page.Records.Select(Decode)], page.Continuation);
+    }
 
     /// <summary>Delivers the changes, as <see cref="ILatticeClient.WatchAsync"/> does.</summary>
     public IAsyncEnumerable<ValueChange<T>> WatchAsync(
         WatchToken? after = null,
         WatchOptions options = WatchOptions.None,
         CancellationToken cancellation = default
-    ) => _client.WatchAsync(KeyRange.All, after, options, cancellation).Select(Convert);
+    ) => WatchPrefixAsync("", after, options, cancellation);
+
+    /// <summary>Delivers the changes of the keys that begin with a text.</summary>
+    public IAsyncEnumerable<ValueChange<T>> WatchPrefixAsync(
+        string keyPrefix,
+        WatchToken? after = null,
+        WatchOptions options = WatchOptions.None,
+        CancellationToken cancellation = default
+    ) => _client.WatchAsync(keyPrefix, after, options, cancellation).Select(Convert);
 
     /// <summary>Delivers the present records, then one <see cref="ChangeKind.Progress"/>, then every later change.</summary>
     public IAsyncEnumerable<ValueChange<T>> SnapshotAndWatchAsync(
         WatchOptions options = WatchOptions.None,
         CancellationToken cancellation = default
-    ) => _client.SnapshotAndWatchAsync(KeyRange.All, options, cancellation).Select(Convert);
+    ) => SnapshotAndWatchPrefixAsync("", options, cancellation);
 
-    private ValueChange<T> Convert(Change change)
-    {
-        string key = change.KeyText;
-        return new ValueChange<T>(change.Kind, key, Decode(key, change.Record), Decode(key, change.Previous), change.Token);
-    }
+    /// <summary>Like <see cref="SnapshotAndWatchAsync"/>, for the keys that begin with a text.</summary>
+    public IAsyncEnumerable<ValueChange<T>> SnapshotAndWatchPrefixAsync(
+        string keyPrefix,
+        WatchOptions options = WatchOptions.None,
+        CancellationToken cancellation = default
+    ) => _client.SnapshotAndWatchAsync(keyPrefix, options, cancellation).Select(Convert);
 
-    private LatticeValue<T>? Decode(string key, LatticeRecord? record)
+    /// <summary>Decodes a record of these values, such as one of <see cref="LatticeTransactionResult.Records"/>. Null stays null.</summary>
+    public LatticeValue<T>? Decode(string key, LatticeRecord? record)
     {
         try
         {
@@ -147,5 +186,27 @@ public sealed class LatticeValues<T>(
         {
             throw new JsonException($"The value of '{prefix}{key}' is no {typeof(T).Name} in JSON: {e.Message}", e);
         }
+    }
+
+    internal byte[] Encode(T value) => serialize(value);
+
+    /// <summary>Returns a key as another client has to name it. That may be a view with a prefix of its own.</summary>
+    /// <exception cref="ArgumentException">The key is empty, or outside of that view.</exception>
+    internal byte[] KeyFor(ILatticeClient other, string key)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        byte[] whole = [.. PrefixedClient.PrefixOf(_client), .. RecordExtensions.Bytes(key).Span];
+        byte[] ofOther = PrefixedClient.PrefixOf(other);
+        return whole.AsSpan().StartsWith(ofOther)
+            ? whole[ofOther.Length..]
+            : throw new ArgumentException($"'{prefix}{key}' is outside of the prefix of the transaction's client.", nameof(key));
+    }
+
+    private LatticeValue<T> Decode(ScannedRecord found) => Decode(found.KeyText, found.Record)!;
+
+    private ValueChange<T> Convert(Change change)
+    {
+        string key = change.KeyText;
+        return new ValueChange<T>(change.Kind, key, Decode(key, change.Record), Decode(key, change.Previous), change.Token);
     }
 }

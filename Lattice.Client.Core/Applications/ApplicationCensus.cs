@@ -1,10 +1,14 @@
-using System.Text;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Core.Applications;
 
 /// <summary>The numbers of an application's states and reminders. Counting reads all their keys.</summary>
-internal sealed record ApplicationCensus(IReadOnlyDictionary<DeclaredState, long> States, RemindersReport[] Reminders)
+/// <remarks><c>Others</c> has the journals and transactional states, which the layout does not list.</remarks>
+internal sealed record ApplicationCensus(
+    IReadOnlyDictionary<DeclaredState, long> States,
+    StatesReport[] Others,
+    RemindersReport[] Reminders
+)
 {
     // Some applications give each reminder another name.
     private const int MaxNames = 100;
@@ -14,8 +18,18 @@ internal sealed record ApplicationCensus(IReadOnlyDictionary<DeclaredState, long
         Dictionary<DeclaredState, long> states = [];
         foreach (DeclaredState state in (await new LayoutRecords(client, service).ReadAsync(cancellation)).States)
         {
-            byte[] prefix = [.. RecordKey.Prefix(service, Folders.States, state.Name), .. Encoding.UTF8.GetBytes($"{state.Grain}/")];
-            states[state] = await KeysOf(prefix).LongCountAsync(cancellation);
+            states[state] = await CountAsync(new StateGroup(service, Folders.States, state.Name, state.Grain));
+        }
+
+        List<StatesReport> others = [];
+        await foreach (
+            StateGroup group in StateGroups
+                .FindAsync(client, service, cancellation)
+                .Where(group => group.Folder != Folders.States)
+                .Take(MaxNames)
+        )
+        {
+            others.Add(new StatesReport(Storage: "", group.State, group.Type, await CountAsync(group), group.Kind));
         }
 
         Dictionary<(string? Name, string Grain), long> reminders = [];
@@ -30,7 +44,9 @@ internal sealed record ApplicationCensus(IReadOnlyDictionary<DeclaredState, long
         }
 
         IEnumerable<RemindersReport> kinds = reminders.Select(kind => new RemindersReport(kind.Key.Name, kind.Key.Grain, kind.Value));
-        return new ApplicationCensus(states, [.. kinds.OrderBy(kind => $"{kind.Grain}/{kind.Name}", StringComparer.Ordinal)]);
+        return new ApplicationCensus(states, [.. others], [.. kinds.OrderBy(kind => $"{kind.Grain}/{kind.Name}", StringComparer.Ordinal)]);
+
+        ValueTask<long> CountAsync(StateGroup group) => group.ScanAsync(client, keysOnly: true, cancellation).LongCountAsync(cancellation);
 
         IAsyncEnumerable<ScannedRecord> KeysOf(byte[] prefix) =>
             client.ScanAsync(prefix, KeyRange.Prefix(prefix).To, keysOnly: true, cancellation: cancellation);

@@ -31,7 +31,10 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
         return new ApplicationReport(
             service,
             [.. silos.Select(silo => new SiloReport(silo.Cluster, silo.Address, silo.Announcement.Application)).Distinct()],
-            [.. layout.States.Select(state => new StatesReport(state.Storage, state.Name, state.Grain, RecordsOf(state)))],
+            [
+                .. layout.States.Select(state => new StatesReport(state.Storage, state.Name, state.Grain, RecordsOf(state))),
+                .. census?.Others ?? [],
+            ],
             await Task.WhenAll(layout.Indexes.Select(ReadIndexAsync)),
             [.. streams.Select(provider => provider.Report)],
             census?.Reminders,

@@ -13,6 +13,12 @@ internal sealed record ApplicationReport(
     string[] Warnings
 )
 {
+    /// <summary>Only the command has them, because the search reads the states.</summary>
+    public LargeStateReport[]? LargestStates { get; init; }
+
+    /// <summary>True if that search has ended before it had read all states.</summary>
+    public bool? IsSearchPartial { get; init; }
+
     /// <summary>Leaves out the texts that may contain keys of grains or values.</summary>
     public ApplicationReport WithoutData() =>
         this with
@@ -29,7 +35,11 @@ internal sealed record ApplicationReport(
 internal sealed record SiloReport(string Cluster, string Address, string Application);
 
 /// <param name="Records">Null while they are not counted yet.</param>
-internal sealed record StatesReport(string Storage, string Name, string Grain, long? Records);
+/// <param name="Kind">See <see cref="StateGroup.Kind"/>. Only states have a storage.</param>
+internal sealed record StatesReport(string Storage, string Name, string Grain, long? Records, string Kind = "state");
+
+/// <param name="Bytes">Its size as it is stored.</param>
+internal sealed record LargeStateReport(string Grain, string Name, long Bytes);
 
 /// <param name="Phase">One of proposed, building, complete, suspended and dropped.</param>
 /// <param name="States">Number of the states that its build has read.</param>

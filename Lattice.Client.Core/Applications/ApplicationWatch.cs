@@ -5,9 +5,16 @@ namespace Lattice.Client.Core.Applications;
 
 /// <summary>The applications as a node has last read them.</summary>
 /// <param name="Problems">Names each application that could not be read.</param>
+/// <param name="Mirrors">Their ages are those at the reading.</param>
 /// <param name="IsComplete">Whether the search has passed all keys at least once.</param>
 /// <param name="At">Timestamp of the reading.</param>
-internal sealed record ApplicationsView(ApplicationReport[] Applications, ApplicationProblem[] Problems, bool IsComplete, long At);
+internal sealed record ApplicationsView(
+    ApplicationReport[] Applications,
+    ApplicationProblem[] Problems,
+    MirrorHeartbeat[] Mirrors,
+    bool IsComplete,
+    long At
+);
 
 internal sealed record ApplicationProblem(string Service, string Reason);
 
@@ -99,7 +106,8 @@ internal sealed partial class ApplicationWatch(ILatticeClient client, TimeProvid
             }
         }
 
-        _latest = new ApplicationsView([.. reports], [.. problems], isComplete, time.GetTimestamp());
+        MirrorHeartbeat[] mirrors = await MirrorHeartbeat.ReadAllAsync(client, time.GetUtcNow(), _stop.Token);
+        _latest = new ApplicationsView([.. reports], [.. problems], mirrors, isComplete, time.GetTimestamp());
     }
 
     /// <summary>Any client can write these records, so one application must not hide the others.</summary>

@@ -11,6 +11,9 @@ internal static class Folders
     public const string States = "state";
     public const string StateParts = "state-parts";
     public const string Journals = "journals";
+
+    /// <summary>The journals of Orleans.Journaling, and so those of Durable Jobs.</summary>
+    public const string Durable = "durable";
     public const string Transactions = "transactions";
     public const string Reminders = "reminders";
     public const string Streams = "streams";
@@ -21,4 +24,10 @@ internal static class Folders
     public const string DirectoryCleanup = "directory-cleanup";
     public const string Moved = "moved";
     public const string Probes = "probes";
+
+    /// <summary>Stands below <see cref="States"/>: the states in which Orleans keeps the subscribers of streams.</summary>
+    public const string Subscriptions = "PubSubRendezvousGrain";
+
+    /// <summary>The folders with the data of grains, in the order of their keys.</summary>
+    public static string[] OfGrains { get; } = [Journals, States, Transactions];
 }

@@ -20,9 +20,10 @@ internal sealed record IndexedRecords(string Service, string? Kind, string? Inde
 
     /// <summary>An index without kinds may be about to read any states.</summary>
     public bool Affect(IndexKeys index, IndexProgress progress) =>
-        Kind is null
-            ? Index == index.ToString()
-            : progress.Kinds is [] || progress.Kinds.Any(kind => $"{kind}/".StartsWith(Kind, StringComparison.Ordinal));
+        Kind is null ? Index == index.ToString() : progress.Kinds is [] || Array.Exists(progress.Kinds, AreOf);
+
+    /// <summary>Whether these are states of a kind, as indexes name it.</summary>
+    public bool AreOf(string kind) => Kind is not null && $"{kind}/".StartsWith(Kind, StringComparison.Ordinal);
 }
 
 /// <summary>

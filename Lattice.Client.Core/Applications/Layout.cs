@@ -80,4 +80,7 @@ internal sealed record DeclaredState(string Storage, string Name, string Grain, 
 [JsonSerializable(typeof(Layout))]
 [JsonSerializable(typeof(SiloAnnouncement))]
 [JsonSerializable(typeof(DeliveryError))]
+[JsonSerializable(typeof(MirrorHeartbeat))]
+[JsonSerializable(typeof(SiloRequest))]
+[JsonSerializable(typeof(SiloAnswer))]
 internal sealed partial class LayoutJson : JsonSerializerContext;

@@ -51,7 +51,7 @@ internal static class ProviderRecords
             [_, Folders.Layout] when RecordTag.Layout.IsIn(value) => RecordKind.Layout,
             [_, Folders.Layout, Folders.Classes] when StateValue.HasTrailer(value) => RecordKind.Classes,
             [_, Folders.Silos, _, var silo, _] when IsSilo(silo) && RecordTag.Silo.IsIn(value) => RecordKind.Silo,
-            [_, Folders.States, "PubSubRendezvousGrain", _, _, ..] => RecordKind.Subscriptions,
+            [_, Folders.States, Folders.Subscriptions, _, _, ..] => RecordKind.Subscriptions,
             [_, Folders.States, _, _, _, ..] => RecordKind.State,
             [_, Folders.Members, _] when RecordTag.Membership.IsIn(value) => RecordKind.Membership,
             [_, Folders.Directory, _, _, ..] when RecordTag.Activation.IsIn(value) => RecordKind.Directory,
@@ -64,7 +64,18 @@ internal static class ProviderRecords
 
     /// <summary>Returns the service id in a key that may hold data of grains; null for other keys.</summary>
     public static string? ServiceOfData(ReadOnlySpan<byte> key) =>
-        NamesIn(key) is [_, Folders.States or Folders.Journals or Folders.Transactions or Folders.Reminders or Folders.Streams, _, ..]
+        NamesIn(key)
+            is [
+                _,
+                Folders.States
+                or Folders.Journals
+                or Folders.Durable
+                or Folders.Transactions
+                or Folders.Reminders
+                or Folders.Streams,
+                _,
+                ..,
+            ]
             ? Uri.UnescapeDataString(Encoding.UTF8.GetString(key[..key.IndexOf((byte)'/')]))
             : null;
 
@@ -95,9 +106,12 @@ internal static class ProviderRecords
             _ => false,
         };
 
-    /// <summary>Whether silos find each other by the record. With it, the silos of a cluster's copy would join the original ones.</summary>
-    public static bool PointsToSilos(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        KindOf(key, value) is RecordKind.Membership or RecordKind.Directory or RecordKind.Silo;
+    /// <summary>
+    /// Whether the record describes a silo or a mirror of this cluster. A copy of the cluster has other ones, and its silos would join the
+    /// original ones.
+    /// </summary>
+    public static bool PointsToProcesses(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        KindOf(key, value) is RecordKind.Membership or RecordKind.Directory or RecordKind.Silo || MirrorHeartbeat.Keys.Contains(key);
 
     private static string[] NamesIn(ReadOnlySpan<byte> key) => Encoding.Latin1.GetString(key).Split('/');
 

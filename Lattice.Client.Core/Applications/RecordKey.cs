@@ -12,6 +12,9 @@ internal static class RecordKey
     /// <summary>Default limit of a cluster for keys.</summary>
     public const int MaxBytes = 1024;
 
+    /// <summary>Length of the hash that replaces the end of a key that is too long.</summary>
+    public const int HashLength = 2 * SHA256.HashSizeInBytes;
+
     // Space for braces and the name of a record after PrefixOfSlot.
     private const int LongestSuffix = 32;
 

@@ -60,31 +60,32 @@ internal sealed class StateParts(byte[] prefix)
             .ConfigureAwait(false);
 
     /// <summary>Reads the rest of a state whose first record is known. If it has changed since, this returns the newer one.</summary>
+    /// <param name="lattice">The client.</param>
+    /// <param name="key">Key of the first record.</param>
+    /// <param name="record">The first record.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <param name="changed">Records that a watch has delivered with the first one. They are not read again.</param>
     public async ValueTask<(LatticeRecord? Record, ReadOnlyMemory<byte>? State)> ReadAsync(
         ILatticeClient lattice,
         byte[] key,
         LatticeRecord? record,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        IReadOnlyDictionary<ReadOnlyMemory<byte>, LatticeRecord?>? changed = null
     )
     {
         while (record is not null && StateValue.PartsOf(record.Value) is > 0 and int parts)
         {
-            LatticeRecord?[] further = await Task.WhenAll(
-                    Enumerable.Range(1, parts).Select(part => lattice.GetAsync(KeyOf(key, part), cancellation: cancellation))
-                )
-                .ConfigureAwait(false);
+            LatticeRecord?[] further = await Task.WhenAll(FurtherKeysOf(key, record).Select(GetAsync)).ConfigureAwait(false);
 
-            // Not the revision: after a restore, each record has another one.
-            string? id = StateValue.IdOf(record.Value);
-            if (further.All(part => part is not null && StateValue.IdOf(part.Value) == id))
+            if (TryJoin(record, further) is { } whole)
             {
-                return (record, Expand(record, Join([.. further.Prepend(record).Select(part => StateValue.StateOf(part!.Value)!.Value)])));
+                return (record, whole);
             }
 
-            LatticeRecord? changed = await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
+            LatticeRecord? present = await GetAsync(key).ConfigureAwait(false);
             record =
-                changed?.Revision != record.Revision
-                    ? changed
+                present?.Revision != record.Revision
+                    ? present
                     : throw new InvalidOperationException(
                         $"The state '{Encoding.UTF8.GetString(key)}' is incomplete: {parts} further records belong to it. "
                             + $"Restore the records with the prefix '{Encoding.UTF8.GetString(prefix)}' from a backup."
@@ -94,7 +95,30 @@ internal sealed class StateParts(byte[] prefix)
         return record is not null && StateValue.StateOf(record.Value) is { } state
             ? (record, Expand(record, state))
             : (record, default(ReadOnlyMemory<byte>?));
+
+        Task<LatticeRecord?> GetAsync(byte[] wanted) =>
+            changed is not null && changed.TryGetValue(wanted, out LatticeRecord? known)
+                ? Task.FromResult(known)
+                : lattice.GetAsync(wanted, cancellation: cancellation);
     }
+
+    /// <summary>Returns the serialized state in a first record and its further ones; null unless they are all of one write.</summary>
+    public static ReadOnlyMemory<byte>? TryJoin(LatticeRecord first, LatticeRecord?[] further)
+    {
+        // Not the revision: after a restore, each record has another one.
+        string? id = StateValue.IdOf(first.Value);
+        return Array.TrueForAll(further, part => part is not null && StateValue.IdOf(part.Value) == id)
+            ? Expand(first, Join([.. further.Prepend(first).Select(part => StateValue.StateOf(part!.Value) ?? default)]))
+            : default(ReadOnlyMemory<byte>?);
+    }
+
+    /// <summary>Returns the keys of the records that continue a first one.</summary>
+    public IEnumerable<byte[]> FurtherKeysOf(byte[] key, LatticeRecord first) =>
+        Enumerable.Range(1, StateValue.PartsOf(first.Value)).Select(part => KeyOf(key, part));
+
+    /// <summary>Whether a read has failed because a part is missing, the bytes are damaged, or a later release has written them.</summary>
+    public static bool IsUnreadable(Exception failure) =>
+        failure is InvalidDataException or NotSupportedException or InvalidOperationException and not ObjectDisposedException;
 
     /// <summary>Key of a further record.</summary>
     /// <param name="key">Key of the first record. If it has a tag, the further ones have the same.</param>
@@ -105,6 +129,18 @@ internal sealed class StateParts(byte[] prefix)
         return Array.IndexOf(key, (byte)'{') < 0
             ? [.. prefix, (byte)'{', .. key, .. "}/"u8, .. number]
             : [.. prefix, .. key, (byte)'/', .. number];
+    }
+
+    /// <summary>Reverses <see cref="KeyOf"/>. Returns null for a key that is not that of a further record.</summary>
+    public byte[]? FirstKeyOf(ReadOnlySpan<byte> key)
+    {
+        if (!key.StartsWith(prefix) || key[prefix.Length..] is not [_, _, .., (byte)'/', _])
+        {
+            return null;
+        }
+
+        ReadOnlySpan<byte> first = key[prefix.Length..^2];
+        return (first[0] == '{' ? first[1..^1] : first).ToArray();
     }
 
     private bool CanHaveParts(byte[] key)

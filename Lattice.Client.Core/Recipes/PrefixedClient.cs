@@ -15,6 +15,11 @@ internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> 
 
     public HistoryIds History => IClientHistory.Of(inner);
 
+    /// <summary>Returns all that a client puts before its keys.</summary>
+    public static byte[] PrefixOf(ILatticeClient client) => client is PrefixedClient view ? view.WholePrefix : [];
+
+    private byte[] WholePrefix => [.. PrefixOf(inner), .. prefix.Span];
+
     public Task<LatticeRecord?> GetAsync(
         ReadOnlyMemory<byte> key,
         ReadConsistency consistency = ReadConsistency.Linearizable,

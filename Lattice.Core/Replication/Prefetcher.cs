@@ -30,7 +30,7 @@ internal sealed class Prefetcher(BufferedStateEngine engine, Action<Action> runR
     /// <returns>Null: nothing is read.</returns>
     public Prefetch? Begin(ReplicaInput input, StateMachine state, Action completed)
     {
-        if (!engine.Reads.WaitsForDisk || Volatile.Read(ref _pendingKeys) >= MaxPendingKeys || Announce(input, state) is not [_, ..] rows)
+        if (!engine.WaitsForDisk || Volatile.Read(ref _pendingKeys) >= MaxPendingKeys || Announce(input, state) is not [_, ..] rows)
         {
             return null;
         }

@@ -54,6 +54,8 @@ internal sealed class BufferedStateEngine : IStateEngine
 
     public ReadLatency Reads { get; init; } = new(TimeProvider.System);
 
+    public bool WaitsForDisk => Reads.WaitsForDisk && !_inner.IsSmall;
+
     /// <summary>Whether so many memtables wait for the inner engine that further writes would soon block.</summary>
     public bool IsBehind => !_isDiskFull && UnflushedBytes >= (MaxSealed - 1) * _memTableBytes;
 

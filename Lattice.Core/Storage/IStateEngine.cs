@@ -44,6 +44,9 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <summary>Space of all values in blob files. Deleted ones count until the compaction of their rows.</summary>
     long BlobBytes => 0;
 
+    /// <summary>Whether its files are so small that few reads bring them into memory. Then a slow read shows a busy processor.</summary>
+    bool IsSmall => false;
+
     /// <summary>After the engine is disposed, completes when its last snapshot is disposed too, and its files are closed.</summary>
     Task Closed => Task.CompletedTask;
 

@@ -14,6 +14,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
 {
     // Twice what a compaction of the usual size may need.
     private const long ScarceBytes = 1536 << 20;
+    private const long SmallBytes = 16 << 20;
 
     private readonly RocksDbHandle _handle;
     private readonly nint _db;
@@ -51,6 +52,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
             return figures.GetStatistic("rocksdb.live-blob-file-size") - figures.GetStatistic("rocksdb.live-blob-file-garbage-size");
         }
     }
+
+    /// <summary>As of the last <see cref="AdaptToFreeMemory"/>.</summary>
+    public bool IsSmall { get; private set; }
 
     /// <summary>Opens the engine; creates it if missing.</summary>
     /// <param name="path">Its directory.</param>
@@ -193,6 +197,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     public void AdaptToFreeMemory()
     {
         IEngineStatistics figures = this;
+        IsSmall = figures.GetStatistic("rocksdb.total-sst-files-size") + BlobBytes < SmallBytes;
         long others =
             GC.GetGCMemoryInfo().TotalCommittedBytes
             + figures.GetStatistic("rocksdb.size-all-mem-tables")

@@ -21,6 +21,7 @@ internal sealed class ApplicationMetrics(NodeInfo node, ReplicaHost host, Applic
         if (node.Settings.ShowsTokens)
         {
             AddGauges();
+            AddGaugesOfMirrors();
         }
 
         return Task.CompletedTask;
@@ -68,6 +69,28 @@ internal sealed class ApplicationMetrics(NodeInfo node, ReplicaHost host, Applic
         );
     }
 
+    private void AddGaugesOfMirrors()
+    {
+        AddOfMirrors("lattice_mirror_lag_seconds", "s", "Age of the moment up to which a mirror is complete.", mirror => mirror.LagSeconds);
+        AddOfMirrors("lattice_mirror_match_age_seconds", "s", "Age of the last comparison of a mirror that found no difference.", mirror =>
+            mirror.MatchSeconds
+        );
+        AddOfMirrors("lattice_mirror_differences", "{row}", "Rows that the last comparison has repaired.", mirror => mirror.Differences);
+        AddOfMirrors("lattice_mirror_rows_as_bytes", "{row}", "Rows whose value jsonb cannot hold.", mirror => mirror.KeptAsBytes);
+    }
+
+    private void AddOfMirrors(string name, string unit, string description, Func<MirrorHeartbeat, double?> measure) =>
+        meter.CreateObservableGauge(
+            name,
+            () =>
+                from mirror in View()?.Mirrors ?? []
+                let value = measure(mirror)
+                where value is not null
+                select new Measurement<double>(value.Value, Label("mirror", mirror.Name)),
+            unit,
+            description
+        );
+
     private void AddOfQueues(string name, string unit, string description, Func<QueueReport[], double> value) =>
         Add(name, unit, description, report =>
             report.Streams.Select(streams => (value(streams.Queues), new[] { Label("provider", streams.Provider) }))
@@ -82,7 +105,7 @@ internal sealed class ApplicationMetrics(NodeInfo node, ReplicaHost host, Applic
         meter.CreateObservableGauge(
             name,
             () =>
-                from report in Reports()
+                from report in View()?.Applications ?? []
                 from found in measure(report)
                 select new Measurement<double>(
                     found.Value,
@@ -92,14 +115,14 @@ internal sealed class ApplicationMetrics(NodeInfo node, ReplicaHost host, Applic
             description
         );
 
-    private ApplicationReport[] Reports()
+    private ApplicationsView? View()
     {
         if (!host.Catalog.IsBootstrapped || host.StatusOf(SystemCatalog.Group)?.Role != RaftRole.Leader)
         {
-            return [];
+            return null;
         }
 
         _ = watch.RefreshAsync();
-        return watch.Latest?.Applications ?? [];
+        return watch.Latest;
     }
 }

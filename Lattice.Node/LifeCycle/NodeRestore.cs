@@ -246,7 +246,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
     private BackupManifest Extract(BackupFile backup, string path, bool isOfCluster)
     {
         ImmutableSortedSet<int>? members = options.NewMembers ? [settings.Node, .. settings.Cluster.Peers.Select(peer => peer.Id)] : null;
-        ClusterCopy? copy = options.IsCopy ? new ClusterCopy(settings.Cluster.Name, ProviderRecords.PointsToSilos) : null;
+        ClusterCopy? copy = options.IsCopy ? new ClusterCopy(settings.Cluster.Name, ProviderRecords.PointsToProcesses) : null;
         long length = 0;
         using IDiskFile file = disk.Open(path, DiskFileMode.Create);
         BackupManifest manifest =

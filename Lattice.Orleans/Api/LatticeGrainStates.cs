@@ -48,6 +48,16 @@ public sealed class LatticeGrainStates
                     (await States.ToStoredAsync<TState>(state, token).ConfigureAwait(false))!
             );
 
+    /// <summary>
+    /// Delivers the stored states of a type, then <see cref="ChangeKind.Progress"/>, and then each change and further progress.
+    /// A state of more than 1 MB is delivered as it is when the watch reads it, which may be after a later change.
+    /// </summary>
+    /// <param name="after">The token of an earlier change, after which the watch resumes. Null begins with the stored states.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    /// <exception cref="LatticeWatchExpiredException">The cluster no longer has the next changes. Begin again with null.</exception>
+    public IAsyncEnumerable<StateChange<TState>> WatchAsync<TState>(WatchToken? after = null, CancellationToken cancellation = default) =>
+        States.WatchAsync<TState>([.. States.KindsOf(typeof(TState)).Select(kind => kind.Set)], after, cancellation);
+
     /// <summary>Returns the lookups of a typed index.</summary>
     /// <exception cref="ArgumentException">The index was not added to this storage.</exception>
     public IndexLookup<TState, TValue> By<TState, TValue>(GrainIndex<TState, TValue> index)

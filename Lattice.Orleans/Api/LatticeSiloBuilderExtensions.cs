@@ -255,6 +255,7 @@ public static class LatticeSiloBuilderExtensions
         services.TryAddSingleton(StateKind.FindAll);
         services.TryAddSingleton(provided => new LatticeMove(provided));
         services.TryAddScoped(typeof(StateOutbox<>));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, OperatorRequests>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, MigrationGuard>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OutboxCallFilter>());
         services.AddKeyedSingleton(name, (provided, _) => StorageOf(provided).Indexes);

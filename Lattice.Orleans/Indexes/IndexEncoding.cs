@@ -59,6 +59,31 @@ internal sealed class IndexEncoding
             );
     }
 
+    /// <summary>Encodes a value that an operator has typed, for an index with one of the named encodings.</summary>
+    /// <exception cref="FormatException">The text is no such value.</exception>
+    public static byte[] Parse(string[] names, string text)
+    {
+        CultureInfo invariant = CultureInfo.InvariantCulture;
+        object? value = names switch
+        {
+            [] or ["text"] => text,
+            ["whole number"] when long.TryParse(text, invariant, out long number) => number,
+            ["time"] when DateTimeOffset.TryParse(text, invariant, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) => time,
+            ["Guid"] when Guid.TryParse(text, out Guid id) => id,
+            ["bool"] when bool.TryParse(text, out bool flag) => flag,
+            ["decimal"] when decimal.TryParse(text, NumberStyles.Float, invariant, out decimal amount) => amount,
+            ["double"] when double.TryParse(text, NumberStyles.Float, invariant, out double real) => real,
+            ["DateOnly"] when DateOnly.TryParseExact(text, "O", invariant, DateTimeStyles.None, out DateOnly day) => day,
+            _ => null,
+        };
+        return value is not null
+            ? Of(value.GetType()).Encode(value)!
+            : throw new FormatException(
+                $"The index has values of the type '{string.Join("' or '", names)}', and '{text}' is none. Give an enum as its number, "
+                    + "a time as 2026-03-01T14:30:00Z, and a date as 2026-03-01. Pairs can be looked up only in the application."
+            );
+    }
+
     /// <summary>Returns null for null, and for a pair that contains null.</summary>
     public byte[]? Encode(object? value) => value is null ? null : _encode(value);
 

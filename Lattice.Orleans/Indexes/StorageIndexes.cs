@@ -70,6 +70,12 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
             nameof(index)
         );
 
+    /// <summary>Returns null unless this silo has the index, and grain classes with its states.</summary>
+    public IndexMonitor? FindOfOwnGrains(string stateClass, string index) =>
+        Array.Find(_monitors, monitor =>
+            monitor.Index is { LocalKinds: [_, ..], Definition: var own } && (own.State.Name, own.Name) == (stateClass, index)
+        );
+
     /// <summary>Waits until the unique indexes can tell whether the values that a write takes are free.</summary>
     /// <exception cref="IndexIncompleteException">One cannot.</exception>
     public async ValueTask RequireDecidedAsync(EntryChange[] changes, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Runtime.CompilerServices;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 

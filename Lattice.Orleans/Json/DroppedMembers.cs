@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 

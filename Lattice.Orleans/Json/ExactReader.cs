@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 using JsonSerializationException = Newtonsoft.Json.JsonSerializationException;
 
 namespace Lattice.Orleans.Json;

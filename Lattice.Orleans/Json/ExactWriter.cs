@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Lattice.Client.Core.GrainData;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -137,7 +138,7 @@ internal sealed class ExactWriter
             }
             else if (IsUnreadableDefault(value, member.Position))
             {
-                Json.BeginMember(member.IsHidden ? member.Name : JsonMember.HiddenMark + member.Name);
+                Json.BeginMember(member.IsHidden ? member.Name : Metadata.HiddenMark + member.Name);
                 Json.WriteNull();
             }
             else

@@ -1,13 +1,11 @@
 using System.Reflection;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 
 /// <summary>A member of a stored object.</summary>
 internal sealed class JsonMember(string name)
 {
-    /// <summary>Begins the name of a member that Orleans' JSON serializer does not know, and therefore skips.</summary>
-    public const char HiddenMark = '#';
-
     public string Name { get; } = name;
 
     /// <summary>The name with its quotes and the colon.</summary>
@@ -39,14 +37,14 @@ internal sealed class JsonMember(string name)
     /// <summary>Whether it is a view without a field of its own.</summary>
     public bool IsComputed => IsView && Field is null;
 
-    public bool IsHidden => Name.StartsWith(HiddenMark);
+    public bool IsHidden => Name.StartsWith(Metadata.HiddenMark);
 
     /// <summary>Returns the name that a member keeps when it becomes a private field, apart from its case.</summary>
-    public static string Simplify(string name) => name.TrimStart(HiddenMark, '_');
+    public static string Simplify(string name) => name.TrimStart(Metadata.HiddenMark, '_');
 
     public static bool AreSimilar(string first, string second) =>
         first.AsSpan().TrimStart("#_").Equals(second.AsSpan().TrimStart("#_"), StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns a stored name as the application writes it.</summary>
-    public static string Declared(string name) => name.TrimStart(HiddenMark);
+    public static string Declared(string name) => name.TrimStart(Metadata.HiddenMark);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 
@@ -8,20 +9,21 @@ namespace Lattice.Orleans.Json;
 /// </summary>
 internal static class MemberIds
 {
-    public const string Name = "$ids";
-
     public static string Encode(IEnumerable<string?> ids) => string.Join(',', ids).TrimEnd(',');
 
     /// <summary>Returns the stored members with their ids. An empty one is that of a member without the attribute.</summary>
     public static IEnumerable<(JsonProperty Member, string Id)> In(JsonElement json)
     {
-        if (!json.TryGetProperty(Name, out JsonElement stored) || stored.ValueKind != JsonValueKind.String)
+        if (!json.TryGetProperty(Metadata.IdsName, out JsonElement stored) || stored.ValueKind != JsonValueKind.String)
         {
             return [];
         }
 
         string[] ids = stored.GetString()!.Split(',');
-        JsonProperty[] members = [.. json.EnumerateObject().Skip(Metadata.Of(json).Count).TakeWhile(member => !member.NameEquals(Name))];
+        JsonProperty[] members =
+        [
+            .. json.EnumerateObject().Skip(Metadata.Of(json).Count).TakeWhile(member => !member.NameEquals(Metadata.IdsName)),
+        ];
 
         // After an operator has deleted a member, the ids no longer say which is which.
         return members.Length < ids.Length ? [] : members.Zip(ids);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 

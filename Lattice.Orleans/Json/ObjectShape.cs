@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 using Newtonsoft.Json.Serialization;
 using JsonConvert = Newtonsoft.Json.JsonConvert;
 using JsonProperty = Newtonsoft.Json.Serialization.JsonProperty;
@@ -162,9 +163,9 @@ internal sealed class ObjectShape : TypeShape
     private JsonMember DescribeHidden(StateMember member, List<JsonMember> others)
     {
         string name = member.Member.Name;
-        bool isTaken = others.Exists(other => other.Name.TrimStart(JsonMember.HiddenMark) == name);
+        bool isTaken = others.Exists(other => other.Name.TrimStart(Metadata.HiddenMark) == name);
         int depth = StateMember.WithBaseClasses(member.Member.DeclaringType!).Count();
-        return new JsonMember(JsonMember.HiddenMark + (isTaken ? $"{name}@{depth}" : name))
+        return new JsonMember(Metadata.HiddenMark + (isTaken ? $"{name}@{depth}" : name))
         {
             Position = new Position(member.Type),
             GetValue = member.Getter,
@@ -205,7 +206,7 @@ internal sealed class ObjectShape : TypeShape
         foreach ((int index, JsonMember member) in Members.Index().OrderBy(next => next.Item.IsView))
         {
             _byName[member.Name] = index;
-            _byName.TryAdd(JsonMember.HiddenMark + member.Name, index);
+            _byName.TryAdd(Metadata.HiddenMark + member.Name, index);
             _bySimilarName.TryAdd(JsonMember.Simplify(member.Name), index);
             if (member.Id is not null)
             {

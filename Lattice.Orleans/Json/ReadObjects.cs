@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Lattice.Client.Core.GrainData;
 using Newtonsoft.Json.Serialization;
 
 namespace Lattice.Orleans.Json;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 

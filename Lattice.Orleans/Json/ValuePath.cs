@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lattice.Client.Core.GrainData;
 
 namespace Lattice.Orleans.Json;
 

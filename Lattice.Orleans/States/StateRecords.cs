@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.Commits;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Serializers;
@@ -125,6 +126,40 @@ internal sealed class StateRecords(
                 {
                     yield return new ReadState(StateSet.Decode([set], key.AsSpan(_prefix.Length))!.Value, record, bytes);
                 }
+            }
+        }
+    }
+
+    /// <summary>Delivers the changes of the states in some sets. Without a token, it begins with the present states.</summary>
+    public async IAsyncEnumerable<StateChange<T>> WatchAsync<T>(
+        StateSet[] sets,
+        WatchToken? after,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        ILatticeClient lattice = await connect().ConfigureAwait(false);
+        KeyRange[] ranges =
+        [
+            .. sets.Select(set => KeyRange.Prefix((byte[])[.. _prefix, .. set.Start])).OrderBy(range => range.From, KeyComparer.Instance),
+        ];
+        var all = new KeyRange(ranges[0].From, ranges[^1].To);
+        IAsyncEnumerable<Change> changes = after is null
+            ? lattice.SnapshotAndWatchAsync(all, WatchOptions.ReportProgress, cancellation)
+            : lattice.WatchAsync(all, after, WatchOptions.ReportProgress, cancellation);
+        await foreach (Change change in changes.ConfigureAwait(false))
+        {
+            if (change.Kind == ChangeKind.Progress)
+            {
+                yield return new StateChange<T>(change.Kind, Grain: default, Stored: null, change.Token);
+            }
+            else if (StateSet.Decode(sets, change.Key.Span[_prefix.Length..]) is { } id)
+            {
+                (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await Parts
+                    .ReadAsync(lattice, change.Key.ToArray(), change.Record, cancellation)
+                    .ConfigureAwait(false);
+                StoredState<T>? stored = await ToStoredAsync<T>(new ReadState(id, record, bytes), cancellation).ConfigureAwait(false);
+                bool isCleared = change.Kind == ChangeKind.Put && stored is null;
+                yield return new StateChange<T>(isCleared ? ChangeKind.Delete : change.Kind, id.Grain, stored, change.Token);
             }
         }
     }

@@ -70,7 +70,7 @@ internal sealed class StateUpkeep : Upkeep
         target.HasClaimed = true;
     }
 
-    private Layout Complete(Layout layout, Target target)
+    private static Layout Complete(Layout layout, Target target)
     {
         // Only a starting silo changes the class of known states. Two versions would otherwise keep replacing it.
         DeclaredState[] known = layout.States;
@@ -81,7 +81,7 @@ internal sealed class StateUpkeep : Upkeep
         }
 
         // Status finds an application by its layout. One that has only journals would have none.
-        return layout.Version == 0 && _warnings.Texts is not null ? layout with { } : layout;
+        return layout.Version == 0 ? layout with { } : layout;
     }
 
     /// <summary>The providers that use one cluster.</summary>

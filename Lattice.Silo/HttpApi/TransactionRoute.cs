@@ -40,6 +40,7 @@ internal static class TransactionRoute
             return;
         }
 
+        await call.RequireNoIndexAsync([.. transaction.Then, .. transaction.Else]).ConfigureAwait(false);
         await IdempotentWrite
             .ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(transaction, branch, revision), transaction.Else)
             .ConfigureAwait(false);

@@ -3,6 +3,7 @@ using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Requests;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Status;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -13,6 +14,7 @@ namespace Lattice.Silo.Page;
 internal sealed record ApplicationsReport(
     ApplicationReport[] Applications,
     ApplicationProblem[] Problems,
+    MirrorReport[] Mirrors,
     bool IsComplete,
     string? Hidden,
     long AgeSeconds
@@ -46,14 +48,17 @@ internal static class ApplicationsRoute
                     .Problems.Where(problem => MayRead(problem.Service))
                     .Select(problem => hidden is null ? problem : problem with { Reason = "" }),
             ],
+            [.. view.Mirrors.Where(_ => MayReadPrefix(MirrorHeartbeat.Keys.From.ToArray())).Select(MirrorReport.Of)],
             view.IsComplete,
             hidden,
             (long)watch.AgeOf(view).TotalSeconds
         );
 
-        bool MayRead(string service)
+        bool MayRead(string service) => MayReadPrefix(RecordKey.Prefix(service));
+
+        bool MayReadPrefix(byte[] prefix)
         {
-            (byte[] from, byte[] to) = KeyRanges.OfPrefix(RecordKey.Prefix(service));
+            (byte[] from, byte[] to) = KeyRanges.OfPrefix(prefix);
             Demand demand = CallDemands.OfRange("GET /api/applications", LatticeRole.Read, from, to);
             return client is null || context.RequestServices.GetRequiredService<ITokenAuthorizer>().Permits(client, demand);
         }

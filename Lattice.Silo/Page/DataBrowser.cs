@@ -1,4 +1,6 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.GrainData;
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Grains;
@@ -23,13 +25,16 @@ internal sealed class DataBrowser(ReplicaHost host, IOwnRequests requests, TimeP
 
     public async Task<DataReport> GetAsync(byte[] key)
     {
-        uint group = Catalog.GroupOf(SlotHash.SlotOf(key))!.Value;
-        if (QueryBatch.DecodeGets(await QueryAsync(group, QueryBatch.EncodeGets([key])).ConfigureAwait(false))[0] is not { } record)
+        if (await ReadAsync(key).ConfigureAwait(false) is not { } record)
         {
             return new DataReport([], null);
         }
 
-        return new DataReport([Describe(key, record).WithValue(record.Value.Span)], null);
+        ReadOnlyMemory<byte>? decoded = await TryDecodeAsync(key, record).ConfigureAwait(false);
+        return new DataReport(
+            [Describe(key, record).WithValue((decoded ?? record.Value).Span) with { IsDecoded = decoded is null ? null : true }],
+            null
+        );
     }
 
     public async Task<DataReport> ListAsync(byte[] prefix, byte[] from, CancellationToken cancellation)
@@ -60,6 +65,32 @@ internal sealed class DataBrowser(ReplicaHost host, IOwnRequests requests, TimeP
 
     private static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
 
+    private async Task<LatticeRecord?> ReadAsync(byte[] key) =>
+        QueryBatch.DecodeGets(
+            await QueryAsync(Catalog.GroupOf(SlotHash.SlotOf(key))!.Value, QueryBatch.EncodeGets([key])).ConfigureAwait(false)
+        )[0];
+
+    /// <summary>Expands and joins a state or the events of a journal. The page shows a beginning that lies in the record itself.</summary>
+    private async Task<ReadOnlyMemory<byte>?> TryDecodeAsync(byte[] key, LatticeRecord record)
+    {
+        bool isEncoded = StateValue.IsCompressed(record.Value) || StateValue.PartsOf(record.Value) > 0;
+        if (!isEncoded || GrainRecord.Of(key) is null)
+        {
+            return null;
+        }
+
+        var parts = new StateParts(RecordKey.Prefix(ProviderRecords.ServiceOfData(key)!, Folders.StateParts));
+        LatticeRecord?[] further = await Task.WhenAll(parts.FurtherKeysOf(key, record).Select(ReadAsync)).ConfigureAwait(false);
+        try
+        {
+            return StateParts.TryJoin(record, further);
+        }
+        catch (Exception e) when (StateParts.IsUnreadable(e))
+        {
+            return null;
+        }
+    }
+
     private DataRecord Describe(ReadOnlyMemory<byte> key, LatticeRecord record) =>
         new(Hex(key), $"{record.Revision}", record.ExpiresAt is { } end ? Math.Max(0, (end - time.GetUtcNow()).TotalSeconds) : null);
 
@@ -67,16 +98,16 @@ internal sealed class DataBrowser(ReplicaHost host, IOwnRequests requests, TimeP
     private async Task<ScanResult> ScanAsync(SystemCatalog catalog, uint group, ScanPage page)
     {
         long began = time.GetTimestamp();
-        ScanResult found = await ReadAsync(page).ConfigureAwait(false);
+        ScanResult found = await ReadPageAsync(page).ConfigureAwait(false);
         while (!found.Next.IsEmpty && found.Records.Count <= PageRecords && time.GetElapsedTime(began).TotalMilliseconds < TimeoutMs)
         {
-            ScanResult further = await ReadAsync(page with { From = found.Next }).ConfigureAwait(false);
+            ScanResult further = await ReadPageAsync(page with { From = found.Next }).ConfigureAwait(false);
             found = further with { Records = [.. found.Records, .. further.Records] };
         }
 
         return found;
 
-        async Task<ScanResult> ReadAsync(ScanPage part) =>
+        async Task<ScanResult> ReadPageAsync(ScanPage part) =>
             QueryBatch.DecodeScan(await QueryAsync(group, SlotOwners.Of(catalog).EncodeScan(group, part)).ConfigureAwait(false));
     }
 

@@ -21,6 +21,9 @@ internal sealed record DataRecord(string Key, string Revision, double? TtlSecond
     /// <summary>Lease of a key of the etcd endpoint.</summary>
     public string? Lease { get; init; }
 
+    /// <summary>True if the value is the whole data of a grain, which the record has in a compressed or split form.</summary>
+    public bool? IsDecoded { get; init; }
+
     public DataRecord WithValue(ReadOnlySpan<byte> value) =>
         this with
         {

@@ -83,6 +83,8 @@ public sealed record ClusterView
     /// <summary>All members, other running nodes and nodes that are expected to join, ordered by id.</summary>
     public required IReadOnlyList<NodeView> Nodes { get; init; }
 
+    public IReadOnlyList<MirrorReport> Mirrors { get; init; } = [];
+
     /// <summary>What needs an operator, each with its remedy.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
 

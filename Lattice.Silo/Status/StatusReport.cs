@@ -30,6 +30,9 @@ public sealed record StatusReport
 
     public ArchiveReport? Archive { get; init; }
 
+    /// <summary>Null if there is none.</summary>
+    public IReadOnlyList<MirrorReport>? Mirrors { get; init; }
+
     public IReadOnlyList<string> SecurityWarnings { get; init; } = [];
 
     /// <summary>Creates the report for all nodes or for one of them.</summary>
@@ -37,6 +40,7 @@ public sealed record StatusReport
         new()
         {
             Cluster = view.Name,
+            Mirrors = view.Mirrors.Count == 0 ? null : view.Mirrors,
             ClusterId = view.ClusterId.ToString("x16", System.Globalization.CultureInfo.InvariantCulture),
             HistoryId = view.HistoryId == 0 ? null : History.Format(view.HistoryId),
             Health = view.Health.ToString(),

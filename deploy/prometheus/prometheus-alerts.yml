@@ -233,6 +233,26 @@ groups:
           summary: "The stream provider {{ $labels.provider }} of {{ $labels.service_id }} has {{ $value }} dead letters"
           runbook_url: docs/operations/alerts.md#latticedeadletters
 
+      - alert: LatticeMirrorBehind
+        expr: max by (mirror) (lattice_mirror_lag_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} lacks the writes of more than five minutes"
+          runbook_url: docs/operations/alerts.md#latticemirrorbehind
+
+      - alert: LatticeMirrorDiffers
+        expr: >-
+          max by (mirror) (lattice_mirror_differences) > 0
+          or max by (mirror) (lattice_mirror_match_age_seconds) > 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} had wrong rows, or has not matched the cluster for a day"
+          runbook_url: docs/operations/alerts.md#latticemirrordiffers
+
       - alert: LatticeApplicationStalled
         expr: >-
           max by (service_id, provider) (lattice_orleans_oldest_event_age_seconds) > 300

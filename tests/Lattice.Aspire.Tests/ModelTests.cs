@@ -37,6 +37,23 @@ public sealed class ModelTests : IDisposable
     }
 
     [Fact]
+    public void A_mirror_runs_the_program_of_its_cluster_and_waits_for_both_stores()
+    {
+        IResourceBuilder<LatticeResource> state = _builder.AddLattice("state");
+        ExecutableResource mirror = state
+            .AddMirror("mirror", "shop", _builder.AddConnectionString("reports", ReferenceExpression.Create($"Host=a")))
+            .Resource;
+
+        state.WithExecutable("other-lattice");
+
+        Assert.Equal("other-lattice", mirror.Command);
+        Assert.Equal(
+            ["reports", "state"],
+            mirror.Annotations.OfType<WaitAnnotation>().Select(wait => wait.Resource.Name).Distinct().Order()
+        );
+    }
+
+    [Fact]
     public void Clusters_do_not_share_ports()
     {
         _builder.AddLattice("state");

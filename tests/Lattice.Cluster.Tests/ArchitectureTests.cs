@@ -24,6 +24,7 @@ public sealed class ArchitectureTests
         ["Lattice.Client.Core"] = ["Lattice.Protocol"],
         ["Lattice.Client"] = ["Lattice.Client.Core", "Lattice.Grains.Abstractions"],
         ["Lattice.Orleans"] = ["Lattice.Client"],
+        ["Lattice.Orleans.Journaling"] = ["Lattice.Orleans"],
         ["Lattice.Cli"] = ["Lattice.Silo", "Lattice.Client", "Lattice.Archive.Buckets"],
         ["Lattice.Aspire.Client"] = ["Lattice.Client"],
         ["Lattice.Aspire.Hosting"] = [],
@@ -49,12 +50,13 @@ public sealed class ArchitectureTests
         ["Lattice.Silo"] =
             "Configuration Connections Security Membership Analysis Logging Records Status Page Monitoring Etcd HttpApi Hosting "
             + "Standby Server",
-        ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications",
+        ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications GrainData",
         ["Lattice.Orleans"] =
             "Connections Json Layouts Classes Serializers Membership Directories Streams Reminders States Indexes Storage Journals "
             + "Transactions Moves Hosting",
         ["Lattice.Cli"] =
-            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Export Status Backup Archives Dev Commands",
+            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Export Mirror Status Backup "
+            + "Archives Dev Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);

@@ -37,6 +37,7 @@ public sealed class ApplicationsCommandTests
             warning | Cart has no Tip.
             silo | 10.0.0.1:11111@5 | blue | Shop
             state | items | cart | Default | 1 records
+            large state | items | cart/ann | 2 bytes
             unique index | coupon | Basket | Default | proposed | A silo lacks it.
             streams | events | 2 queues | stable
             subscriber | events | mail | behind

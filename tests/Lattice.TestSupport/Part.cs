@@ -27,6 +27,9 @@ public enum Part
     /// <summary>A standby that follows an archive, and takes over.</summary>
     Standby,
 
+    /// <summary>The mirror in PostgreSQL, and the commands that correct a grain.</summary>
+    Mirror,
+
     /// <summary>etcd's own server and clients.</summary>
     Etcd,
 

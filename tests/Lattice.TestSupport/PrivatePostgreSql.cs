@@ -28,7 +28,7 @@ public sealed class PrivatePostgreSql : IDisposable
     public string NewDatabase()
     {
         string name = $"t{Guid.NewGuid():N}";
-        using var connection = new NpgsqlConnection(Connection("postgres"));
+        using var connection = new NpgsqlConnection($"{Connection("postgres")};Pooling=false");
         connection.Open();
         using NpgsqlCommand create = connection.CreateCommand();
 #pragma warning disable CA2100 // A name made above.

@@ -6,6 +6,7 @@ import { count, duration, moment } from "./format.js";
 const PAUSE_MS = 3000;
 const TIMEOUT_MS = 10000;
 const OLD_SECONDS = 10;
+const LATE_SECONDS = 60;
 
 const part = id => document.getElementById(id);
 const note = text => el("p", { class: "quiet" }, text);
@@ -38,12 +39,13 @@ async function refresh() {
   next = setTimeout(refresh, PAUSE_MS);
 }
 
-function showReport({ applications, problems, isComplete, hidden, ageSeconds }) {
+function showReport({ applications, problems, mirrors, isComplete, hidden, ageSeconds }) {
   show(part("notice"),
     ageSeconds >= OLD_SECONDS && notice(`These figures were read ${duration(ageSeconds)} ago.`),
     problems.map(({ service, reason }) => notice(`The records of the application ${service} cannot be read. ${reason}`)));
   show(part("applications"),
     applications.map(application),
+    table("Mirrors in PostgreSQL", ["Mirror", "Source", "Lag", "Last match", "#Repaired rows", "#Rows as bytes"], mirrors.map(mirror)),
     !isComplete && note("The search for applications has not passed all keys."),
     isComplete && applications.length === 0 && note("No Orleans application has stored its layout here."),
     hidden && applications.length > 0 && note(`Texts of warnings, errors of dead letters, obstacles of indexes and names of reminders are left out. ${hidden}`));
@@ -56,12 +58,19 @@ function application({ service, silos, states, indexes, streams, reminders, warn
     silos.length === 0 && note("No silo is running."),
     table("Silos", ["Address", "Cluster", "Program"], silos.map(silo => [silo.address, silo.cluster, silo.application])),
     table("States", ["State", "Grain type", "Storage", "#Records"],
-      states.map(state => [state.name, state.grain, state.storage, figure(state.records)])),
+      states.map(state => [state.name, state.grain, state.storage || `(${state.kind})`, figure(state.records)])),
     table("Indexes", ["Index", "Class", "Storage", "Unique", "Phase", "Obstacle"], indexes.map(index =>
       [index.name, index.type, index.storage, index.unique ? "yes" : "no", word(index.phase, index.phase !== "complete"), index.obstacle])),
     streams.map(provider),
     table("Reminders", ["Name", "Grain type", "#Reminders"],
       (reminders ?? []).map(kind => [kind.name ?? "–", kind.grain, figure(kind.count)])));
+}
+
+function mirror({ name, source, copying, lagSeconds, matchAgeSeconds, differences, keptAsBytes }) {
+  return [
+    name, source, word(duration(lagSeconds) + (copying ? ", copying" : ""), lagSeconds >= LATE_SECONDS),
+    matchAgeSeconds === undefined ? "none yet" : `${duration(matchAgeSeconds)} ago`, figure(differences, differences > 0), figure(keptAsBytes),
+  ];
 }
 
 function provider({ provider: name, queueCount, phase, queues, deadLetters }) {

@@ -122,7 +122,8 @@ function details(record, wanted) {
       fact("Revision", record.revision), fact("Time to live", timeToLive(record)), fact("Size", bytes(record.bytes))),
     el("nav", { class: "tabs", "aria-label": "Format" }, formats.map(([name]) => link(name, { format: name }, name === format))),
     el("pre", { class: format.toLowerCase(), tabindex: 0 }, content),
-    shown < record.bytes && note(`The first ${bytes(shown)}. 'lattice get' prints the whole value.`),
+    record.isDecoded && note("This data of a grain is stored compressed, or in several records."),
+    shown < record.bytes && note(`The first ${bytes(shown)}. 'lattice ${record.isDecoded ? "grains show" : "get"}' prints the whole value.`),
   ];
 }
 

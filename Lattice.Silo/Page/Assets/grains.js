@@ -1,4 +1,4 @@
-// Finds the groups of grain states, SERVICE/state/STATE/TYPE/, with about one request for each: it skips all other keys.
+// Finds the groups of grain data, such as SERVICE/state/STATE/TYPE/, with about one request for each: it skips all other keys.
 
 import { hexOf, keyText } from "./values.js";
 
@@ -8,6 +8,8 @@ const MAX_REQUESTS = 100;
 const SLASH = hexOf("/");
 const AFTER_SLASH = hexOf("0");
 const STATE = hexOf("state");
+const BRACE = hexOf("{");
+const FOLDERS = [hexOf("journals"), STATE, hexOf("transactions")];
 
 /** Returns the groups from a key on, and the key at which to continue, if there may be more. */
 export async function findGroups(read, prefix, from) {
@@ -17,8 +19,9 @@ export async function findGroups(read, prefix, from) {
     for (const { key } of page.records) {
       if (key >= from) {
         const names = key.match(/../g).join(" ").split(SLASH).map(name => name.replaceAll(" ", ""));
-        if (names[1] === STATE && names.length > 4) {
-          groups.push({ names: [names[0], names[2], names[3]].map(keyText), prefix: keyText(names.slice(0, 4).join(SLASH) + SLASH) });
+        if (isOfGroup(names)) {
+          const name = names[1] === STATE ? names[2] : names[2].slice(BRACE.length);
+          groups.push({ names: [names[0], name, names[3]].map(keyText), prefix: keyText(names.slice(0, 4).join(SLASH) + SLASH) });
         }
 
         from = nextAfter(key, names);
@@ -35,11 +38,18 @@ export async function findGroups(read, prefix, from) {
   return { groups, next: from };
 }
 
+function isOfGroup(names) {
+  return names.length > 4 && FOLDERS.includes(names[1]) && (names[1] === STATE || names[2].startsWith(BRACE));
+}
+
 function nextAfter(key, names) {
-  if (names.length === 1 || names[1] === STATE && names.length > 2) {
-    return names.length > 4 ? names.slice(0, 4).join(SLASH) + AFTER_SLASH : `${key}00`;
+  if (isOfGroup(names)) {
+    return names.slice(0, 4).join(SLASH) + AFTER_SLASH;
   }
 
-  const states = names[0] + SLASH + STATE + SLASH;
-  return key < states ? states : names[0] + AFTER_SLASH;
+  if (names.length === 1 || FOLDERS.includes(names[1]) && names.length > 2) {
+    return `${key}00`;
+  }
+
+  return FOLDERS.map(folder => names[0] + SLASH + folder + SLASH).find(start => key < start) ?? names[0] + AFTER_SLASH;
 }

@@ -88,6 +88,19 @@ standby:
   encrypted: true
   delayMinutes: 0
 
+# Keeps the data of an Orleans application in PostgreSQL (docs/orleans/reports.md).
+mirror:
+  # Its ServiceId. Empty: no mirror.
+  service: ""
+  # The connection string without the password, such as "Host=reports;Database=shop;Username=mirror".
+  to: ""
+  # Has 'token', the database's 'password', and a client's tls.crt, tls.key and ca.crt.
+  secret: ""
+  # False for a cluster without TLS.
+  tls: true
+  # One writes, and the others wait.
+  replicas: 1
+
 # halt: a diverged node waits for an operator. rebuild: it takes its data from the others (docs/operations/troubleshooting.md).
 onDivergence: halt
 

@@ -55,6 +55,17 @@ public sealed class ClosedByDefaultTests
         Assert.Equal("", machine.Shell("ETCDCTL_API=3 etcdctl get stranger"));
         ProcessResult refused = machine.Run("bash", "-c", $"{Strangers.AsOtherUser} lattice get secret --endpoints 127.0.0.1:30001");
         Assert.True(refused.ExitCode == 77 && refused.Errors.Contains("its own user", StringComparison.Ordinal), refused.ToString());
+        foreach (string verb in (string[])["POST", "GET"])
+        {
+            // The message is a range request for the key 'a'.
+            string headers = machine.Shell(
+                $@"printf '\0\0\0\0\3\12\1a' | {Strangers.AsOtherUser} /usr/bin/curl --silent --http2-prior-knowledge --request {verb} "
+                    + "--header 'content-type: application/grpc' --data-binary @- --dump-header - --output /dev/null "
+                    + "http://127.0.0.1:2379/etcdserverpb.KV/Range"
+            );
+            Assert.Contains("grpc-status: 7", headers, StringComparison.Ordinal);
+        }
+
         foreach (string open in (string[])["9001/metrics", "9001/health/ready", "8101/health/ready", "2379/health"])
         {
             machine.Shell($"{Strangers.AsOtherUser} /usr/bin/curl --fail --silent http://127.0.0.1:{open}");

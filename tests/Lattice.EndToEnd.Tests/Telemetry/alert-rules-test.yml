@@ -573,6 +573,35 @@ tests:
               summary: 'A quota rejects requests of the token shop'
               runbook_url: docs/operations/alerts.md#latticequotarejects
 
+  # One mirror has stopped, one had wrong rows, and one is well.
+  - interval: 1m
+    input_series:
+      - series: 'lattice_mirror_lag_seconds{instance="n1", job="lattice", mirror="stopped"}'
+        values: '1+60x20'
+      - series: 'lattice_mirror_lag_seconds{instance="n1", job="lattice", mirror="well"}'
+        values: '3x20'
+      - series: 'lattice_mirror_differences{instance="n1", job="lattice", mirror="edited"}'
+        values: '2x20'
+      - series: 'lattice_mirror_match_age_seconds{instance="n1", job="lattice", mirror="well"}'
+        values: '3000+60x20'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: LatticeMirrorBehind
+      - eval_time: 11m
+        alertname: LatticeMirrorBehind
+        exp_alerts:
+          - exp_labels: {mirror: "stopped", severity: "warning"}
+            exp_annotations:
+              summary: 'The mirror stopped lacks the writes of more than five minutes'
+              runbook_url: docs/operations/alerts.md#latticemirrorbehind
+      - eval_time: 6m
+        alertname: LatticeMirrorDiffers
+        exp_alerts:
+          - exp_labels: {mirror: "edited", severity: "warning"}
+            exp_annotations:
+              summary: 'The mirror edited had wrong rows, or has not matched the cluster for a day'
+              runbook_url: docs/operations/alerts.md#latticemirrordiffers
+
   # One application has dead letters, an old event and an incomplete index. Another one is well.
   - interval: 1m
     input_series:

@@ -12,6 +12,12 @@ spec:
     - from:
         - podSelector: { matchLabels: {{ include "lattice.labels" . }} }
       ports: [{ port: 5001 }, { port: 30001 }]
+    {{- if (.Values.mirror).service }}
+    # The mirror.
+    - from:
+        - podSelector: { matchLabels: { lattice-mirror: {{ include "lattice.name" . | quote }} } }
+      ports: [{ port: 30001 }]
+    {{- end }}
     {{- /* A rule without peers would admit all. */}}
     {{- with .Values.networkPolicy.clients }}
     # Applications.

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Lattice.Orleans.Json;
+namespace Lattice.Client.Core.GrainData;
 
 /// <summary>The members with which a stored object begins. Orleans' JSON serializer defines them.</summary>
 /// <param name="Id">Lets later places refer to the object.</param>
@@ -15,10 +15,16 @@ internal readonly record struct Metadata(string? Id, string? Reference, string? 
     public const string ItemsName = "$values";
     public const string ValueName = "$value";
 
+    /// <summary>Lists the <c>[Id]</c> of the members before it.</summary>
+    public const string IdsName = "$ids";
+
+    /// <summary>Begins the name of a member that Orleans' JSON serializer has to skip.</summary>
+    public const char HiddenMark = '#';
+
     /// <summary>The id of the root. It marks JSON as exact, because Orleans' JSON serializer numbers all objects.</summary>
     public const string RootId = "exact";
 
-    public static bool IsName(string name) => name is IdName or TypeName or MemberIds.Name or ExactNotes.Name;
+    public static bool IsName(string name) => name is IdName or TypeName or IdsName or ExactNotes.Name;
 
     /// <summary>The type comes last. A dictionary may continue with a key of the same name.</summary>
     public static Metadata Of(JsonElement json)

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Lattice.Orleans.Json;
+namespace Lattice.Client.Core.GrainData;
 
 /// <summary>
 /// The facts about a state that would confuse Orleans' JSON serializer if they stood at their values. They are the member <c>$exact</c> of
@@ -22,10 +22,10 @@ internal sealed class ExactNotes
     /// <summary>By path: the comparer of a set or dictionary.</summary>
     public Dictionary<string, string>? Comparers { get; set; }
 
-    /// <summary>By path: the JSON of the <see cref="CollectionShape.Members"/>.</summary>
+    /// <summary>By path: the JSON of the members of an application's own collection class.</summary>
     public Dictionary<string, string>? Members { get; set; }
 
-    /// <summary>Whether the JSON has <see cref="EmbeddedStates"/>.</summary>
+    /// <summary>Whether the JSON has states that the application's serializer has written.</summary>
     public bool HasEmbeddedStates { get; set; }
 
     [JsonIgnore]

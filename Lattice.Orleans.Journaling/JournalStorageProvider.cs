@@ -1,0 +1,69 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Lattice.Client;
+using Lattice.Client.Core.Applications;
+using Lattice.Grains.Requests;
+using Lattice.Orleans.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Journaling;
+
+namespace Lattice.Orleans.Journaling;
+
+/// <summary>The journals of one provider, below <c>SERVICE/durable/PROVIDER/</c>.</summary>
+internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournalStorageCatalog
+{
+    private readonly PatientClient _client;
+    private readonly byte[] _prefix;
+    private readonly string _formatKey;
+
+    public JournalStorageProvider(string name, IServiceProvider services)
+    {
+        LatticeJournalStorageOptions options = services.GetProviderOptions<LatticeJournalStorageOptions>(name);
+        ProviderClients clients = services.GetRequiredService<ProviderClients>();
+        _client = new PatientClient(() => clients.GetAsync(options), options.Timeout, ProviderClock.Of(services));
+        _prefix = RecordKey.Prefix(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, Folders.Durable, name);
+        _formatKey = services.GetRequiredService<IOptions<JournaledStateManagerOptions>>().Value.JournalFormatKey;
+    }
+
+    public IJournalStorage CreateStorage(JournalId journalId) =>
+        journalId.IsDefault
+            ? throw new ArgumentException("A journal needs an id.", nameof(journalId))
+            : new JournalStorage(new JournalRecords(_client, _prefix, journalId.Value), journalId, _formatKey);
+
+    /// <summary>It also finishes the deletions that a crash has interrupted.</summary>
+    public async IAsyncEnumerable<JournalCatalogEntry> ListAsync(
+        JournalCatalogListOptions? options = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        (string? min, string? max, bool hasMetadata) = (options?.MinId.Value, options?.MaxId.Value, options?.IncludeMetadata == true);
+        byte[] heads = JournalRecords.HeadsOf(_prefix);
+        var range = KeyRange.Prefix((byte[])[.. heads, .. Encoding.UTF8.GetBytes(options?.Prefix.Value ?? "")]);
+        string? continuation = null;
+        do
+        {
+            RecordPage page = await _client
+                .RunAsync(lattice => lattice.ScanPageAsync(range, limit: 1000, continuation, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            foreach (ScannedRecord found in page.Records)
+            {
+                // The bounds have the order of UTF-16, which is not that of the keys.
+                string id = Encoding.UTF8.GetString(found.Key.Span[heads.Length..]);
+                if (JournalHead.DecodeExisting(found.Record) is not { } head)
+                {
+                    await new JournalRecords(_client, _prefix, id)
+                        .FinishDeletionAsync(found.Record, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+                else if (string.CompareOrdinal(id, min) >= 0 && (string.IsNullOrEmpty(max) || string.CompareOrdinal(id, max) <= 0))
+                {
+                    yield return new JournalCatalogEntry(new JournalId(id), hasMetadata ? head.Metadata : null);
+                }
+            }
+
+            continuation = page.Continuation;
+        } while (continuation is not null);
+    }
+}

@@ -1,0 +1,128 @@
+using System.Text.Json;
+using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.GrainData;
+using Lattice.Orleans.Json;
+using Lattice.Orleans.States;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Core.Internal;
+
+namespace Lattice.Orleans.Storage;
+
+/// <summary>Answers <c>lattice grains edit</c>. It writes as a grain does, so the same rules hold for classes and indexes.</summary>
+internal abstract class StateEdit
+{
+    private const string Unchanged = "Nothing was changed.";
+
+    public static StateEdit Of(Type state, LatticeGrainStorage storage, IServiceProvider services) =>
+        (StateEdit)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(state), storage, services)!;
+
+    public abstract Task<SiloAnswer> RunAsync(EditRequest request, CancellationToken cancellation);
+
+    /// <summary>A serializer ignores a misspelled member, and gives a missing one its default value. Either loses a value.</summary>
+    private static void RequireSameMembers(ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> given, ReadOnlyMemory<byte> written)
+    {
+        (HashSet<string> ofStored, HashSet<string> ofGiven, HashSet<string> ofWritten) = (
+            PathsIn(stored),
+            PathsIn(given),
+            PathsIn(written)
+        );
+        if (ofGiven.Except(ofWritten, ofWritten.Comparer).FirstOrDefault() is { } unknown)
+        {
+            throw new InvalidOperationException($"The class of the state does not store the member {unknown}. {Unchanged}");
+        }
+
+        if (ofWritten.Where(ofStored.Contains).FirstOrDefault(path => !ofGiven.Contains(path)) is { } missing)
+        {
+            throw new InvalidOperationException(
+                $"The new state lacks the member {missing}. Give the whole state, as 'grains show' prints it. {Unchanged}"
+            );
+        }
+    }
+
+    /// <summary>The items of a list share their paths, because a set may change their order.</summary>
+    private static HashSet<string> PathsIn(ReadOnlyMemory<byte> state)
+    {
+        var paths = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        if (PlainJson.Of(state).Json is { } json)
+        {
+            Add(JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = PlainJson.MaxDepth }), path: "");
+        }
+
+        return paths;
+
+        void Add(JsonElement value, string path)
+        {
+            if (value.ValueKind == JsonValueKind.Array)
+            {
+                value.EnumerateArray().ToList().ForEach(item => Add(item, path));
+            }
+            else if (value.ValueKind == JsonValueKind.Object)
+            {
+                foreach (JsonProperty member in value.EnumerateObject().Where(member => !Metadata.IsName(member.Name)))
+                {
+                    paths.Add($"{path}/{member.Name}");
+                    Add(member.Value, $"{path}/{member.Name}");
+                }
+            }
+        }
+    }
+
+    private sealed class Typed<T>(LatticeGrainStorage storage, IServiceProvider services) : StateEdit
+    {
+        public override async Task<SiloAnswer> RunAsync(EditRequest request, CancellationToken cancellation)
+        {
+            var id = new StateId(request.Name, GrainId.Create(request.Type, request.Key));
+            ReadState stored = await storage.States.ReadAsync(id, cancellation).ConfigureAwait(false);
+            if (stored.Bytes is not { } before || stored.Record!.Revision != request.Revision)
+            {
+                return new SiloAnswer(
+                    Error: $"The state has changed since revision {request.Revision}. {Unchanged} Show it again, and repeat the edit."
+                );
+            }
+
+            (T state, StateObjects? kept) = await ReadAsync(request.State, cancellation).ConfigureAwait(false);
+            RequireSameMembers(before, request.State, storage.States.Serializer.WriteChecked(state, id.Grain, kept).Bytes.ToMemory());
+            var holder = new GrainState<T>(state, KeptByETag.Attach(StateETag.Of(stored.Record), kept)!) { RecordExists = true };
+            await storage.WriteStateAsync(id.Name, id.Grain, holder, cancellation).ConfigureAwait(false);
+            return new SiloAnswer(
+                Revision: StateETag.Parse(holder.ETag).Revision,
+                Warning: await TryDeactivateAsync(id.Grain).ConfigureAwait(false)
+            );
+        }
+
+        private async Task<(T State, StateObjects? Kept)> ReadAsync(byte[] given, CancellationToken cancellation)
+        {
+            try
+            {
+                (T state, StateObjects? kept) = await storage
+                    .States.Serializer.LoadAsync<T>(new BinaryData(given), cancellation)
+                    .ConfigureAwait(false);
+                return (state ?? throw new InvalidDataException("It is empty."), kept);
+            }
+            catch (Exception e) when (e is not (Client.LatticeException or OperationCanceledException))
+            {
+                throw new InvalidOperationException($"The new state cannot be read as {typeof(T).Name}. {Unchanged} {e.Message}", e);
+            }
+        }
+
+        /// <summary>Returns a warning if the grain may still have its former state. A grain that is not active is not activated.</summary>
+        private async Task<string?> TryDeactivateAsync(GrainId id)
+        {
+            try
+            {
+                IGrainFactory grains = services.GetRequiredService<IGrainFactory>();
+                IGrainManagementExtension grain = grains.GetGrain<IGrainManagementExtension>(id);
+                if (await grains.GetGrain<IManagementGrain>(0).GetActivationAddress(grain).ConfigureAwait(false) is not null)
+                {
+                    await grain.DeactivateOnIdle().ConfigureAwait(false);
+                }
+
+                return null;
+            }
+            catch (Exception e)
+            {
+                return $"The state is stored, but an active grain may answer from its former one until its next write fails. {e.Message}";
+            }
+        }
+    }
+}

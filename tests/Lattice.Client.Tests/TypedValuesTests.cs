@@ -1,0 +1,60 @@
+namespace Lattice.Client.Tests;
+
+public sealed class TypedValuesTests
+{
+    private readonly InMemoryLatticeClient _client = new();
+    private readonly LatticeValues<int> _stock;
+
+    public TypedValuesTests() => _stock = new LatticeValues<int>(_client.WithPrefix("shop/"), "stock/");
+
+    [Fact]
+    public async Task Values_of_several_types_change_in_one_transaction_or_not_at_all()
+    {
+        var orders = new LatticeValues<string[]>(_client, "shop/orders/");
+        ulong revision = await _stock.PutAsync("tea", 3);
+        await orders.PutAsync("old", []);
+        LatticeTransaction order = _client
+            .Transaction()
+            .If(_stock, "tea", Expected.Revision(revision))
+            .PutValue(_stock, "tea", 2)
+            .PutValue(orders, "7", ["tea"])
+            .Delete(orders, "old");
+
+        Assert.True((await order.CommitAsync()).Succeeded);
+        LatticeTransactionResult repeated = await order.CommitAsync();
+
+        Assert.Equal((false, 2), (repeated.Succeeded, _stock.Decode("tea", repeated.Records[0])?.Value));
+        Assert.Equal(["7"], await orders.ScanAsync().Select(found => found.Key).ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task A_transaction_of_a_view_reaches_the_values_within_it_and_refuses_others()
+    {
+        await _stock.PutAsync("tea", 3);
+
+        LatticeTransactionResult read = await _client.WithPrefix("shop/").Transaction().Get(_stock, "tea").CommitAsync();
+
+        Assert.Equal("3", read.Records[0]?.Text);
+        Assert.Throws<ArgumentException>(() => _client.WithPrefix("bank/").Transaction().Delete(_stock, "tea"));
+        Assert.Throws<ArgumentException>(() => _client.Transaction().Delete(_stock, ""));
+    }
+
+    [Fact]
+    public async Task A_part_of_the_prefix_is_scanned_paged_and_watched_with_the_whole_keys()
+    {
+        await Task.WhenAll(((string[])["a/1", "b/1", "b/2", "b/3", "c/1"]).Select((key, n) => _stock.PutAsync(key, n)));
+
+        ValuePage<int> first = await _stock.ScanPageAsync("b/", limit: 2);
+        ValuePage<int> last = await _stock.ScanPageAsync("b/", limit: 2, first.Continuation);
+        ValueChange<int> mark = await _stock.SnapshotAndWatchPrefixAsync("b/").Skip(3).FirstAsync();
+        await _stock.PutAsync("a/2", 8);
+        await _stock.PutAsync("b/4", 9);
+
+        Assert.Equal(["b/1", "b/2", "b/3"], first.Values.Concat(last.Values).Select(found => found.Key));
+        Assert.Null(last.Continuation);
+        int[] scanned = await _stock.ScanPrefixAsync("b/").Select(found => found.Value).ToArrayAsync();
+        Assert.Equal([1, 2, 3, 9], scanned);
+        Assert.Equal("b/4", (await _stock.WatchPrefixAsync("b/", mark.Token).FirstAsync()).Key);
+        Assert.Equal([4, null, 0], (await _stock.GetManyAsync(["c/1", "none", "a/1"])).Select(found => found?.Value));
+    }
+}
