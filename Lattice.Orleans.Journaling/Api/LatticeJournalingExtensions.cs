@@ -14,7 +14,7 @@ public static class LatticeJournalingExtensions
     /// <param name="configure">Sets the options of the storage. Those of the jobs are Orleans' <see cref="DurableJobsOptions"/>.</param>
     /// <returns>The same silo.</returns>
     public static ISiloBuilder UseLatticeDurableJobs(this ISiloBuilder silo, Action<LatticeJournalStorageOptions>? configure = null) =>
-        silo.AddLatticeJournalStorageAsDefault(configure).UseJournaledDurableJobs();
+        silo.AddLatticeJournalStorageAsDefault(configure).UseJournaledDurableJobs().Configure<DurableJobsOptions>(CheckShardsOften);
 
     /// <summary>Adds the default storage of <c>Orleans.Journaling</c>.</summary>
     /// <param name="silo">The silo.</param>
@@ -39,5 +39,16 @@ public static class LatticeJournalingExtensions
         silo.Services.AddProviderOptions(name, $"The journal storage '{name}'", configure);
         silo.Services.AddDataProvider<LatticeJournalStorageOptions>(name);
         return silo.AddJournalStorage(name, services => new JournalStorageProvider(name, services));
+    }
+
+    /// <summary>
+    /// Orleans looks for the jobs of other silos when one stops, but not when it is dead a moment later. They would be five minutes late.
+    /// </summary>
+    private static void CheckShardsOften(DurableJobsOptions options)
+    {
+        if (options.ShardCheckInterval == new DurableJobsOptions().ShardCheckInterval)
+        {
+            options.ShardCheckInterval = TimeSpan.FromSeconds(10);
+        }
     }
 }

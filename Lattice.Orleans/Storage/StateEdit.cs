@@ -18,15 +18,20 @@ internal abstract class StateEdit
 
     public abstract Task<SiloAnswer> RunAsync(EditRequest request, CancellationToken cancellation);
 
-    /// <summary>A serializer ignores a misspelled member, and gives a missing one its default value. Either loses a value.</summary>
-    private static void RequireSameMembers(ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> given, ReadOnlyMemory<byte> written)
+    /// <summary>The class ignores a misspelled member, and gives a missing one its default value. Either loses a value.</summary>
+    private static void RequireSameMembers(
+        ReadOnlyMemory<byte> stored,
+        ReadOnlyMemory<byte> given,
+        ReadOnlyMemory<byte> written,
+        StateObjects? kept
+    )
     {
         (HashSet<string> ofStored, HashSet<string> ofGiven, HashSet<string> ofWritten) = (
             PathsIn(stored),
             PathsIn(given),
             PathsIn(written)
         );
-        if (ofGiven.Except(ofWritten, ofWritten.Comparer).FirstOrDefault() is { } unknown)
+        if (ofGiven.FirstOrDefault(path => !ofWritten.Contains(path) || (IsKept(path) && !ofStored.Contains(path))) is { } unknown)
         {
             throw new InvalidOperationException($"The class of the state does not store the member {unknown}. {Unchanged}");
         }
@@ -37,6 +42,9 @@ internal abstract class StateEdit
                 $"The new state lacks the member {missing}. Give the whole state, as 'grains show' prints it. {Unchanged}"
             );
         }
+
+        // A member that the class lacks is written all the same, for another version of the application.
+        bool IsKept(string path) => kept?.Objects.Any(next => next.Kept?.Has(path[(path.LastIndexOf('/') + 1)..]) == true) == true;
     }
 
     /// <summary>The items of a list share their paths, because a set may change their order.</summary>
@@ -81,7 +89,7 @@ internal abstract class StateEdit
             }
 
             (T state, StateObjects? kept) = await ReadAsync(request.State, cancellation).ConfigureAwait(false);
-            RequireSameMembers(before, request.State, storage.States.Serializer.WriteChecked(state, id.Grain, kept).Bytes.ToMemory());
+            RequireSameMembers(before, request.State, storage.States.Serializer.WriteChecked(state, id.Grain, kept).Bytes.ToMemory(), kept);
             var holder = new GrainState<T>(state, KeptByETag.Attach(StateETag.Of(stored.Record), kept)!) { RecordExists = true };
             await storage.WriteStateAsync(id.Name, id.Grain, holder, cancellation).ConfigureAwait(false);
             return new SiloAnswer(
