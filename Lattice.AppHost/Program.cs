@@ -1,7 +1,8 @@
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
 
-// Options of the command line: --nodes N, --root FOLDER, --membership lattice|sqlite|postgresql. Aspire has further ones.
+// Options of the command line: --nodes N, --root FOLDER, --membership lattice|sqlite|postgresql.
+// --ConnectionStrings:reports CONNECTION adds a mirror of the shop. Aspire has further ones.
 IConfiguration options = new ConfigurationBuilder().AddCommandLine(args).Build();
 IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(args);
 
@@ -33,7 +34,7 @@ builder
     // At the end, the dashboard may stop before the service has sent its telemetry. By default the service waits ten seconds for it.
     .WithEnvironment("OTEL_EXPORTER_OTLP_TIMEOUT", "1000");
 
-builder
+var shop = builder
     .AddDotnetProject("shop", "../samples/Shop")
     .WithHttpEndpoint()
     .WithEndpoint(name: "silo", env: "Orleans__Endpoints__SiloPort", isProxied: false)
@@ -42,6 +43,13 @@ builder
     .WithReference(lattice)
     .WaitFor(lattice)
     .WithHttpHealthCheck("/health");
+
+if (builder.Configuration.GetConnectionString("reports") is not null)
+{
+    IResourceBuilder<IResourceWithConnectionString> reports = builder.AddConnectionString("reports");
+    lattice.AddMirror("mirror", "shop", reports);
+    shop.WithReference(reports);
+}
 
 await builder.Build().RunAsync().ConfigureAwait(false);
 

@@ -31,6 +31,7 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(IndexCheckReport))]
 [JsonSerializable(typeof(ApplicationReport))]
 [JsonSerializable(typeof(DeadLettersReport))]
+[JsonSerializable(typeof(ErasureReport))]
 [JsonSerializable(typeof(MirrorVerificationReport))]
 [JsonSerializable(typeof(BenchmarkReport))]
 [JsonSerializable(typeof(TraceReport))]

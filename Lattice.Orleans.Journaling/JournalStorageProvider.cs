@@ -17,13 +17,15 @@ internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournal
     private readonly PatientClient _client;
     private readonly byte[] _prefix;
     private readonly string _formatKey;
+    private readonly string _service;
 
     public JournalStorageProvider(string name, IServiceProvider services)
     {
         LatticeJournalStorageOptions options = services.GetProviderOptions<LatticeJournalStorageOptions>(name);
         ProviderClients clients = services.GetRequiredService<ProviderClients>();
         _client = new PatientClient(() => clients.GetAsync(options), options.Timeout, ProviderClock.Of(services));
-        _prefix = RecordKey.Prefix(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, Folders.Durable, name);
+        _service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+        _prefix = RecordKey.Prefix(_service, Folders.Durable, name);
         _formatKey = services.GetRequiredService<IOptions<JournaledStateManagerOptions>>().Value.JournalFormatKey;
     }
 
@@ -33,11 +35,21 @@ internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournal
             : new JournalStorage(new JournalRecords(_client, _prefix, journalId.Value), journalId, _formatKey);
 
     /// <summary>It also finishes the deletions that a crash has interrupted.</summary>
+    /// <remarks>A paused copy lists nothing, so no silo adopts its jobs.</remarks>
     public async IAsyncEnumerable<JournalCatalogEntry> ListAsync(
         JournalCatalogListOptions? options = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
+        if (
+            await _client
+                .RunAsync(lattice => new LayoutRecords(lattice, _service).IsPausedAsync(cancellationToken), cancellationToken)
+                .ConfigureAwait(false)
+        )
+        {
+            yield break;
+        }
+
         (string? min, string? max, bool hasMetadata) = (options?.MinId.Value, options?.MaxId.Value, options?.IncludeMetadata == true);
         byte[] heads = JournalRecords.HeadsOf(_prefix);
         var range = KeyRange.Prefix((byte[])[.. heads, .. Encoding.UTF8.GetBytes(options?.Prefix.Value ?? "")]);

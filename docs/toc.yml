@@ -33,6 +33,7 @@
     - { name: Durable Jobs, href: orleans/jobs.md }
     - { name: Reports in SQL, href: orleans/reports.md }
     - { name: Look at and correct one grain, href: orleans/correct.md }
+    - { name: Erase a customer, href: orleans/erase.md }
     - { name: Test grains, href: orleans/testing.md }
     - { name: Run a node inside an application, href: orleans/embedding.md }
     - { name: Move from another storage, href: orleans/move.md }

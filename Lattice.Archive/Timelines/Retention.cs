@@ -4,7 +4,7 @@ namespace Lattice.Archive.Timelines;
 
 /// <summary>
 /// Deletes the objects of a cluster's own <see cref="Lineage"/> that no kept moment needs. Other timelines are those of a copy, or from
-/// before a restore, which may have to be repeated. Only an operator deletes them.
+/// before a restore, which may have to be repeated. They are deleted only because of an erasure.
 /// </summary>
 public static class Retention
 {
@@ -33,6 +33,31 @@ public static class Retention
             await kept.DeleteUnusedPartsAsync(nowMs);
         }
     }
+
+    /// <summary>
+    /// Deletes the cluster's other timelines, once an erasure and their last snapshot are older than the oldest
+    /// moment that is kept. So a wrong clock deletes no more of them than of the own ones.
+    /// </summary>
+    public static async Task DeleteErasedAsync(Timeline own, IReadOnlyList<Timeline> all, ulong nowMs, TimeSpan keep, ulong erasedMs)
+    {
+        List<Timeline> lineage = Lineage.Of(own, all);
+        if (await FindOldestNeededAsync(lineage, nowMs, keep) is not var (_, oldest) || erasedMs >= oldest.TakenMs)
+        {
+            return;
+        }
+
+        foreach (Timeline other in all.Where(other => other.Header.ClusterId == own.Header.ClusterId))
+        {
+            if (lineage.TrueForAll(kept => kept.Number != other.Number) && await EndOfAsync(other) < oldest.TakenMs)
+            {
+                await other.DeleteAsync();
+            }
+        }
+    }
+
+    /// <summary>A cluster that still writes a timeline adds a snapshot every day, so this needs no key.</summary>
+    private static async Task<ulong> EndOfAsync(Timeline timeline) =>
+        (await timeline.ListSnapshotsAsync()).Select(snapshot => snapshot.TakenMs).Append(timeline.Header.BeganMs).Max();
 
     /// <summary>
     /// Returns the newest intact snapshot that is older than the kept time. Its age is summed up from the distances between snapshots.

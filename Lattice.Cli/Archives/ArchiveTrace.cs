@@ -21,6 +21,7 @@ internal sealed class ArchiveTrace(Shell shell)
     public async Task<int> RunAsync(ParseResult parsed, OpenArchive source, Func<Timeline, ulong, Effect, bool> print, string unchanged)
     {
         (ulong sinceMs, ulong untilMs) = (parsed.GetValue(_since) ?? 0, parsed.GetValue(_until) ?? ulong.MaxValue);
+        var erasures = new ErasureFilter(await source.ReadErasuresAsync());
         bool hasPrinted = false;
         ulong? tracedMs = null;
         foreach (TimelineRange range in await source.ListAsync())
@@ -42,7 +43,9 @@ internal sealed class ArchiveTrace(Shell shell)
 
             await source
                 .Replay(range.Timeline, showsProgress: !shell.IsTerminal)
-                .TraceAsync(fromMs, toMs, (timeMs, effect) => hasPrinted |= timeMs >= sinceMs && print(range.Timeline, timeMs, effect));
+                .TraceAsync(fromMs, toMs, (timeMs, effect) =>
+                    hasPrinted |= timeMs >= sinceMs && !IsErased(timeMs, effect) && print(range.Timeline, timeMs, effect)
+                );
             tracedMs = toMs;
         }
 
@@ -61,5 +64,11 @@ internal sealed class ArchiveTrace(Shell shell)
         }
 
         return hasPrinted ? ExitCodes.Success : ExitCodes.Negative;
+
+        bool IsErased(ulong timeMs, Effect effect)
+        {
+            ReadOnlyMemory<byte> value = (effect.After.Exists ? effect.After : effect.Before).Value;
+            return erasures.After(timeMs).RestOf(effect.Key.Span, value)?.Length != value.Length;
+        }
     }
 }

@@ -6,9 +6,11 @@ using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Output;
+using Lattice.Client.Core.Erasures;
 using Lattice.Core.Disk;
 using Lattice.Core.Replay;
 using Lattice.Core.Storage;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Cli.Archives;
 
@@ -79,6 +81,14 @@ internal sealed class OpenArchive : IDisposable
 
     /// <summary>Reads the timelines once for the whole command.</summary>
     public async Task<List<TimelineRange>> ListAllAsync() => _all ??= await TimelineRange.OfAllAsync(await Root.ListAsync(Warn));
+
+    /// <summary>Returns the erasures of all clusters that have written to the archive.</summary>
+    public async Task<Erasure[]> ReadErasuresAsync()
+    {
+        IEnumerable<ulong> clusters = (await ListAllAsync()).Select(range => range.Timeline.Header.ClusterId).Distinct();
+        ArchivedWithdrawals[] found = await Task.WhenAll(clusters.Select(cluster => ArchivedWithdrawals.ReadAsync(Root, cluster)));
+        return [.. found.SelectMany(each => each.List?.ListErasures() ?? []).Select(erasure => new Erasure(erasure.Hash, erasure.AtMs))];
+    }
 
     /// <param name="atMs">A time, or <see cref="TimeArgument.Latest"/>.</param>
     /// <param name="ignoresSeal">Whether a cluster that has taken over is lost, so that this archive has the latest writes.</param>

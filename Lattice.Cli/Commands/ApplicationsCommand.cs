@@ -30,6 +30,7 @@ internal sealed class ApplicationsCommand(Shell shell)
             new ApplicationsCommand(shell).Redeliver(),
             new ApplicationsCommand(shell).Discard(),
             new ApplicationsCommand(shell).ForgetSubscriber(),
+            new ApplicationsCommand(shell).Resume(),
         };
 
     private static string Escape(string text) => ByteText.Escape(Encoding.UTF8.GetBytes(text));
@@ -77,6 +78,33 @@ internal sealed class ApplicationsCommand(Shell shell)
             ForgetSubscriberAsync,
             DataOptions.None
         );
+
+    private Command Resume() =>
+        DataCommand.Create(
+            shell,
+            "resume",
+            "Lets an application in a copy for tests fire its reminders and jobs, and deliver its events.",
+            [_service, _yes],
+            ResumeAsync,
+            DataOptions.None
+        );
+
+    private async Task<int> ResumeAsync(DataInvocation call, CancellationToken cancellation)
+    {
+        string service = call.Parsed.GetRequiredValue(_service);
+        bool isPaused = (await ReadLayoutAsync(call, service, cancellation)).IsPaused;
+        if (isPaused)
+        {
+            Confirm(
+                call,
+                "This fires the reminders and delivers the events that were copied from production. They may reach real customers."
+            );
+            await RecordsOf(call).UpdateAsync(layout => layout with { IsPaused = false }, cancellation);
+        }
+
+        shell.Out.WriteLine(isPaused ? $"resumed {Escape(service)}" : $"{Escape(service)} is not paused");
+        return ExitCodes.Success;
+    }
 
     private async Task<int> ShowAsync(DataInvocation call, CancellationToken cancellation)
     {

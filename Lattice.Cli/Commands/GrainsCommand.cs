@@ -51,12 +51,13 @@ internal sealed record GrainReport(string Service, string State, string Type, st
 internal static class GrainsCommand
 {
     public static Command Create(Shell shell) =>
-        new("grains", "Lists, shows and corrects the stored data of Orleans grains.")
+        new("grains", "Lists, shows, corrects and erases the stored data of Orleans grains.")
         {
             List(shell),
             Show(shell),
             GrainHistoryCommand.Create(shell),
             SiloCommands.Edit(shell),
+            new EraseCommand(shell).Create(),
             SiloCommands.Find(shell),
             SiloCommands.CheckIndex(shell),
         };

@@ -63,13 +63,9 @@ internal static class RestorePrefixCommand
                         RequireWholeTransactions(backup.Manifest);
                     }
 
-                    return await run.RestoreAsync(
-                        new RestorableSource(() => backup.Read(wanted)),
-                        backup.Manifest.Cluster,
-                        backup.Manifest.TakenAt,
-                        replay: null,
-                        cancellation
-                    );
+                    var stored = new RestorableSource(() => backup.Read(wanted));
+                    await stored.LeaveOutErasedAsync(call.Client, archived: [], backup.Manifest.TakenAt, cancellation);
+                    return await run.RestoreAsync(stored, backup.Manifest.Cluster, backup.Manifest.TakenAt, replay: null, cancellation);
                 }
 
                 using OpenArchive source = archive.Open(shell, call.Parsed, settings: null, scratch: null, cancellation);
@@ -77,6 +73,7 @@ internal static class RestorePrefixCommand
                 var replay = ReplayReport.Of(state);
                 shell.Error.WriteLine(replay.Describe());
                 var restorable = new RestorableSource(() => state.Records(wanted));
+                await restorable.LeaveOutErasedAsync(call.Client, await source.ReadErasuresAsync(), replay.Reached, cancellation);
                 return await run.RestoreAsync(restorable, replay.Cluster, replay.Reached, replay, cancellation);
             }
         );
@@ -170,7 +167,7 @@ internal static class RestorePrefixCommand
             {
                 Call.Shell.Error.WriteLine(
                     $"lattice: The {source} has no records {Selection}{(replay is null ? "" : " at that moment")}; nothing was changed. "
-                        + "Expired and leased records do not count."
+                        + "Expired, leased and erased records do not count."
                 );
             }
 

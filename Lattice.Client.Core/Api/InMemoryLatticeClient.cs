@@ -5,6 +5,7 @@ using Lattice.Client.Core.Recipes;
 using Lattice.Client.Core.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Calls;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Client;
@@ -13,7 +14,7 @@ namespace Lattice.Client;
 /// A store in memory, for unit tests. It behaves as a cluster with the default limits that never fails. Thread-safe. Expiry, leases and
 /// locks follow the given clock.
 /// </summary>
-public sealed class InMemoryLatticeClient : ILatticeClient, IClientClock
+public sealed class InMemoryLatticeClient : ILatticeClient, IClientClock, IErasingClient
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
@@ -179,6 +180,9 @@ public sealed class InMemoryLatticeClient : ILatticeClient, IClientClock
             _history.Trim(0);
         }
     }
+
+    Task<EraseReply> IErasingClient.WithdrawAsync(EraseArguments erasure) =>
+        Task.FromResult(new EraseReply((ulong)IClientClock.Of(this).GetUtcNow().ToUnixTimeMilliseconds(), Refusal: null));
 
     private async Task WaitAsync(Task written, DateTimeOffset until, CancellationToken cancellation)
     {

@@ -7,6 +7,7 @@ using Lattice.Client.Core.Recipes;
 using Lattice.Client.Core.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Calls;
 using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 using Lattice.Protocol.Threading;
@@ -17,7 +18,7 @@ namespace Lattice.Client;
 /// A client of a Lattice cluster. Create one for each process: all members are thread-safe, and concurrent requests share network
 /// calls. Requests are retried when a node fails, and a retried write is applied only once.
 /// </summary>
-public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILimitedScans, IAsyncDisposable
+public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILimitedScans, IErasingClient, IAsyncDisposable
 {
     private readonly LatticeClientOptions _options;
     private readonly IGatewayPool _pool;
@@ -180,6 +181,9 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
         uint first = new KeyRange(from, to).Slot is null && !SystemKeys.IsSystem(from.Span) ? MergedScan.FirstRecords : 0;
         return ScanFromAsync(new ScanPage(from, to, first, keysOnly), consistency, cancellation);
     }
+
+    Task<EraseReply> IErasingClient.WithdrawAsync(EraseArguments erasure) =>
+        _calls.CallAsync(AdminCalls.Erase, erasure, CancellationToken.None);
 
     IAsyncEnumerable<ScannedRecord> ILimitedScans.ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation) =>
         ScanFromAsync(new ScanPage(range.From, range.To, wanted, keysOnly), ReadConsistency.Linearizable, cancellation);

@@ -38,7 +38,12 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
             await Task.WhenAll(layout.Indexes.Select(ReadIndexAsync)),
             [.. streams.Select(provider => provider.Report)],
             census?.Reminders,
-            [.. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct(), .. undelivered, .. FindUnshared(layout, silos)]
+            [
+                .. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct(),
+                .. undelivered,
+                .. FindUnshared(layout, silos),
+                .. layout.IsPaused ? [Layout.PauseNotice] : Array.Empty<string>(),
+            ]
         );
 
         long? RecordsOf(DeclaredState state) => census is not null && census.States.TryGetValue(state, out long records) ? records : null;

@@ -27,7 +27,7 @@ internal static class ApplicationRecords
         ProviderRecords.KindOf(key, value) switch
         {
             RecordKind.Membership or RecordKind.Directory or RecordKind.IndexStatus => RecordRole.Live,
-            RecordKind.Layout or RecordKind.Silo or RecordKind.QueueGate => RecordRole.Live,
+            RecordKind.Layout or RecordKind.Silo or RecordKind.QueueGate or RecordKind.Erasure => RecordRole.Live,
             RecordKind.Classes => RecordRole.Classes,
             RecordKind.State or RecordKind.Subscriptions or RecordKind.IndexEntry => RecordRole.Indexed,
             RecordKind.QueuePosition => RecordRole.QueuePosition,

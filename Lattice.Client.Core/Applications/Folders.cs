@@ -24,6 +24,7 @@ internal static class Folders
     public const string DirectoryCleanup = "directory-cleanup";
     public const string Moved = "moved";
     public const string Probes = "probes";
+    public const string Erasures = "{erasures}";
 
     /// <summary>Stands below <see cref="States"/>: the states in which Orleans keeps the subscribers of streams.</summary>
     public const string Subscriptions = "PubSubRendezvousGrain";

@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Lattice.Grains.Requests;
 
@@ -20,9 +22,17 @@ internal sealed record Layout(
     IReadOnlyDictionary<string, StreamLayout> Streams
 )
 {
+    public const string PauseNotice =
+        "This cluster is a copy for tests, so the application fires no reminders or jobs, and delivers no events. "
+        + "'lattice applications resume' ends that";
+
     public static Layout None { get; } = new(RecordFormat.Current, Version: 0, Owner: null, [], [], new Dictionary<string, StreamLayout>());
 
     public string Record { get; } = RecordTag.Layout.Name;
+
+    /// <summary>Set in a copy for tests. Its silos fire no reminders or jobs, and deliver no events.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPaused { get; init; }
 
     /// <summary>The members that a later release has added. A change keeps them.</summary>
     [JsonExtensionData]
@@ -48,6 +58,14 @@ internal sealed record Layout(
         Layout layout = JsonSerializer.Deserialize(record.Value.Span, LayoutJson.Default.Layout)!;
         RecordFormat.Check(layout.Format, "The layout of the application");
         return layout;
+    }
+
+    /// <summary>Sets <see cref="IsPaused"/> in a stored layout. The bytes are the same on every node, whatever its format is.</summary>
+    public static byte[] Pause(ReadOnlySpan<byte> stored)
+    {
+        JsonNode layout = JsonNode.Parse(stored)!;
+        layout["isPaused"] = true;
+        return Encoding.UTF8.GetBytes(layout.ToJsonString());
     }
 
     public Layout With(string provider, StreamLayout streams) =>

@@ -38,6 +38,19 @@ internal sealed class LayoutRecords(ILatticeClient lattice, string service)
 
     public Task<Layout> ReadAsync(CancellationToken cancellation) => UpdateAsync(layout => layout, cancellation);
 
+    /// <summary>A silo whose token cannot read the layout has stored none, so there is none to pause.</summary>
+    public async Task<bool> IsPausedAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return (await ReadAsync(cancellation).ConfigureAwait(false)).IsPaused;
+        }
+        catch (LatticeAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Returns the announcements in the order of their keys. That of a killed silo remains until it expires.</summary>
     public ValueTask<AnnouncedSilo[]> ReadSilosAsync(CancellationToken cancellation)
     {

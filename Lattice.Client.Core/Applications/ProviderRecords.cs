@@ -37,6 +37,9 @@ internal enum RecordKind
 
     /// <summary>A stream namespace that has implicit subscribers, as version 0.5.0 stores it.</summary>
     SubscribedNamespace,
+
+    /// <summary>Says that a grain or a stream is erased.</summary>
+    Erasure,
 }
 
 /// <summary>
@@ -59,6 +62,7 @@ internal static class ProviderRecords
             [_, Folders.Indexes or Folders.UniqueIndexes, _, _, _, .. var rest] => KindInIndex(rest, value),
             [_, Folders.Streams, ['{', ..], [.., '}'], .. var rest] => KindInQueue(rest, value),
             [_, Folders.Streams, "subscribers", _] => RecordKind.SubscribedNamespace,
+            [_, Folders.Erasures, "closed" or "done", { Length: RecordKey.HashLength }] => RecordKind.Erasure,
             _ => RecordKind.Other,
         };
 
@@ -79,6 +83,9 @@ internal static class ProviderRecords
             ? Uri.UnescapeDataString(Encoding.UTF8.GetString(key[..key.IndexOf((byte)'/')]))
             : null;
 
+    // A standby asks for every written key, so the cheap test comes first.
+    public static bool IsKeyOfErasure(ReadOnlySpan<byte> key) => key.IndexOf("{erasures}"u8) >= 0 && KindOf(key, []) == RecordKind.Erasure;
+
     // A standby asks for every key, so the cheap test comes first.
     public static bool IsKeyOfMembership(ReadOnlySpan<byte> key) =>
         key.IndexOf("/members/"u8) >= 0 && NamesIn(key) is [_, Folders.Members, _];
@@ -98,7 +105,7 @@ internal static class ProviderRecords
         KindOf(key, value) switch
         {
             // Before Orleans delivers the first event of a stream, it adds the queue's reader to the stream's subscriptions.
-            RecordKind.Subscriptions or RecordKind.SubscribedNamespace or RecordKind.IndexStatus => true,
+            RecordKind.Subscriptions or RecordKind.SubscribedNamespace or RecordKind.IndexStatus or RecordKind.Erasure => true,
             RecordKind.Layout or RecordKind.Classes or RecordKind.Silo or RecordKind.QueueGate or RecordKind.SubscriberCursor => true,
 
             // A command that changes this counter appends an event.
@@ -107,11 +114,16 @@ internal static class ProviderRecords
         };
 
     /// <summary>
-    /// Whether the record describes a silo or a mirror of this cluster. A copy of the cluster has other ones, and its silos would join the
-    /// original ones.
+    /// Whether a copy of the cluster gets another value for the record, or none (null). It has other silos and mirrors, and its silos would
+    /// join the original ones. Its applications are paused, so that no reminder or event reaches a customer.
     /// </summary>
-    public static bool PointsToProcesses(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        KindOf(key, value) is RecordKind.Membership or RecordKind.Directory or RecordKind.Silo || MirrorHeartbeat.Keys.Contains(key);
+    public static bool ChangesInCopy(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement)
+    {
+        RecordKind kind = KindOf(key, value);
+        replacement = kind == RecordKind.Layout ? Layout.Pause(value) : null;
+        return kind is RecordKind.Layout or RecordKind.Membership or RecordKind.Directory or RecordKind.Silo
+            || MirrorHeartbeat.Keys.Contains(key);
+    }
 
     private static string[] NamesIn(ReadOnlySpan<byte> key) => Encoding.Latin1.GetString(key).Split('/');
 

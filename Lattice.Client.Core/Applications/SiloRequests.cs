@@ -10,8 +10,14 @@ internal sealed record EditRequest(string Name, string Type, string Key, ulong R
 /// <summary>Looks a value up in an index. Without one, it compares the index with the states.</summary>
 internal sealed record IndexRequest(string Storage, string Class, string Name, string? Value, int Limit);
 
+/// <summary>Makes the silos forget what they have in memory of erased grains.</summary>
+/// <param name="Subscribers">The grains whose subscriptions end.</param>
+/// <param name="Subscriptions">The grains in which Orleans keeps those.</param>
+/// <param name="Deactivated">The grains whose activations end.</param>
+internal sealed record ReleaseRequest(string[] Subscribers, string[] Subscriptions, string[] Deactivated);
+
 /// <summary>Work that needs the classes of an application. It has one of the parts.</summary>
-internal sealed record SiloRequest(EditRequest? Edit = null, IndexRequest? Index = null);
+internal sealed record SiloRequest(EditRequest? Edit = null, IndexRequest? Index = null, ReleaseRequest? Release = null);
 
 /// <summary>The members of <c>IndexCheck</c>.</summary>
 internal sealed record IndexCheckReport(long States, long Missing, long Stale, long Duplicates);

@@ -46,6 +46,12 @@ internal sealed record StateGroup(string Service, string Folder, string State, s
             : [.. RecordKey.PrefixOfSlot(folder, grain, State), .. MainSuffix["}/".Length..]];
     }
 
+    /// <summary>Returns the keys of a grain's records, without the further parts of large values.</summary>
+    public KeyRange RangeOf(string grainKey) =>
+        Folder == Folders.States
+            ? KeyRange.Key(MainKeyOf(grainKey))
+            : KeyRange.Prefix(MainKeyOf(grainKey).AsMemory()[..^(MainSuffix.Length - "}/".Length)]);
+
     /// <summary>Reads the records that <see cref="MainKeyOf"/> names.</summary>
     public IAsyncEnumerable<ScannedRecord> ScanAsync(ILatticeClient client, bool keysOnly, CancellationToken cancellation) =>
         client

@@ -19,14 +19,23 @@ public sealed class NodePlacement : IDisposable
     private readonly NodeCore _core;
     private readonly IStateEngine _engine;
     private readonly SpaceReclaimer _reclaimer;
+    private readonly DiskPurge _purge;
     private readonly GroupUsageMeter _usage;
     private readonly DiskTaskThread _updates;
     private readonly DiskTaskThread _compactions;
     private readonly DiskTaskThread _sizes;
     private readonly CancellationTokenSource _stop = new();
 
-    internal NodePlacement(NodeCore core, ReplicaHostDevices devices, string dataDirectory, ScrubThread scrub, Action<Exception> fatal)
+    internal NodePlacement(
+        NodeCore core,
+        ReplicaHostDevices devices,
+        string dataDirectory,
+        ScrubThread scrub,
+        DiskPurge purge,
+        Action<Exception> fatal
+    )
     {
+        _purge = purge;
         _engine = devices.Engine.Value;
         _core = core;
         _reclaimer = new SpaceReclaimer(core, _engine, scrub, new UnfreedBytesFile(devices.Disk, dataDirectory));
@@ -51,6 +60,12 @@ public sealed class NodePlacement : IDisposable
 
     /// <summary>Whether <see cref="IsLocal"/> also avoids the replicas of groups that are on all nodes, as during a rebuild.</summary>
     internal bool AvoidsRecoveringReplicas { get; set; }
+
+    /// <inheritdoc cref="DiskPurge.Done"/>
+    public string? Purged => _purge.Done;
+
+    /// <inheritdoc cref="DiskPurge.Request"/>
+    public void RequestPurge(string id) => _purge.Request(id);
 
     /// <summary>Size and load of this node's replica of a group; zero without one.</summary>
     public GroupUsage UsageOf(uint group) => _usage.Of(group);
@@ -94,7 +109,7 @@ public sealed class NodePlacement : IDisposable
 
     internal void Start()
     {
-        _compactions.Start(() => _reclaimer.Run(_stop.Token), ReclaimInterval);
+        _compactions.Start(Reclaim, ReclaimInterval);
         _sizes.Start(MeasureSizes, SizeInterval);
         _sizes.Wake();
         _updates.Start(Update);
@@ -139,6 +154,12 @@ public sealed class NodePlacement : IDisposable
             "By",
             "Estimated size of the group's state on this node's disk."
         );
+    }
+
+    private bool Reclaim()
+    {
+        _purge.Continue(_stop.Token);
+        return _reclaimer.Run(_stop.Token);
     }
 
     private bool MeasureSizes()

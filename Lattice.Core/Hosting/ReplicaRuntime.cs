@@ -83,7 +83,8 @@ internal sealed class ReplicaRuntime
             devices.Engine.Value
         );
         Administration = new NodeAdministration(host, Storage, options.Node, devices, log, new LogCompaction(Core, ballast, _time));
-        Placement = new NodePlacement(Core, devices, options.Node.DataDirectory, Storage.Scrub, FailDiverged);
+        var purge = new DiskPurge(Storage, options.Node, devices.Disk, _time, writer);
+        Placement = new NodePlacement(Core, devices, options.Node.DataDirectory, Storage.Scrub, purge, FailDiverged);
         Evidence = new NodeEvidence(Core, Fatal);
     }
 

@@ -117,14 +117,29 @@ internal sealed class RecordAppender(LogOptions options, Lock gate, PendingRecor
         return sequence;
     }
 
+    /// <inheritdoc cref="WriteAheadLog.BeginSegment"/>
+    public uint BeginSegment()
+    {
+        uint segment;
+        lock (gate)
+        {
+            flusher.ThrowIfFailed();
+            Rotate(recordBytes: 0);
+            segment = pending.Segment;
+            Publish(lazy: true);
+        }
+
+        OnAppended?.Invoke();
+        return segment;
+    }
+
     /// <summary>Reserves space for a record, in a new segment if the active one is full; returns the span for its body.</summary>
     public Span<byte> Reserve(LogRecordType type, int bodyBytes, out long bodyOffset)
     {
         int size = LogRecord.SizeOf(bodyBytes);
         if (!pending.Fits(size))
         {
-            pending.NextSegment(Math.Max(options.SegmentBytes, PendingRecords.LengthFor(LogRecord.SizeOf(groups.StartBytes), size)));
-            AppendSegmentStart();
+            Rotate(size);
         }
 
         return pending.Add(type, bodyBytes, out bodyOffset);
@@ -144,6 +159,12 @@ internal sealed class RecordAppender(LogOptions options, Lock gate, PendingRecor
         }
 
         return sequence;
+    }
+
+    private void Rotate(int recordBytes)
+    {
+        pending.NextSegment(Math.Max(options.SegmentBytes, PendingRecords.LengthFor(LogRecord.SizeOf(groups.StartBytes), recordBytes)));
+        AppendSegmentStart();
     }
 }
 

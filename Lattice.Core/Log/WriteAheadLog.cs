@@ -103,6 +103,8 @@ internal sealed class WriteAheadLog : IDisposable
         }
     }
 
+    internal uint OldestSegment => _files.Oldest;
+
     /// <summary>Groups whose entries keep the log from shrinking to a number of segments.</summary>
     internal HashSet<uint> GroupsPinningMoreThan(int segments)
     {
@@ -321,6 +323,9 @@ internal sealed class WriteAheadLog : IDisposable
     /// first, as <see cref="LogWriter"/> does.
     /// </summary>
     public void Dispose() => _files.Dispose();
+
+    /// <summary>Ends the active segment early, so that it can be deleted on an idle node. Returns the number of the next one.</summary>
+    internal uint BeginSegment() => Records.BeginSegment();
 
     internal void Read(EntryIndex index, ulong from, Span<Entry> target) => _entries.Read(index, from, target);
 

@@ -111,6 +111,23 @@ internal sealed class SnapshotFileStore
         }
     }
 
+    /// <summary>Replaces all snapshot files by a new one, if there is any. Returns false if a group did not respond in time.</summary>
+    /// <exception cref="DiskFullException">Not enough free space. Existing snapshot files are unchanged.</exception>
+    public bool TryReplaceAll(CancellationToken stop)
+    {
+        lock (_gate)
+        {
+            bool hasFiles = _retention.Numbers().Any() || _disk.Exists(Path.Combine(_directory, SnapshotFile.LatestName));
+            if (hasFiles && TryWrite(isAutomatic: true, _ => ThrowIfUnwanted(stop)) is null)
+            {
+                return false;
+            }
+
+            _retention.RemoveAllBut(_lastNumber);
+            return true;
+        }
+    }
+
     // An automatic file takes at most half of the space that is left for records.
     private bool IsDue(long loggedBytes) =>
         !_core.DiskFull

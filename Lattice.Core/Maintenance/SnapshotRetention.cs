@@ -48,6 +48,8 @@ internal sealed class SnapshotRetention(IDisk disk, NodeCoreOptions options, str
     /// <summary>Deletes the automatic files except the last one that was written.</summary>
     public void RemoveEarlierAutomatic() => Delete([.. Automatic().Intersect(Numbers()).SkipLast(1)]);
 
+    public void RemoveAllBut(ulong latest) => Delete([.. Numbers().Where(number => number != latest)]);
+
     private void Delete(IEnumerable<ulong> numbers)
     {
         foreach (ulong old in numbers)

@@ -73,7 +73,7 @@ public static class SnapshotShare
                     section,
                     copy is null
                         ? SnapshotRewrite.WithMembers(all, section, Members(voters))
-                        : SnapshotRewrite.WithRecords(all, section, Members(voters), Omit)
+                        : SnapshotRewrite.WithRecords(all, section, Members(voters), copy.Changes)
                 );
             }
         }
@@ -82,12 +82,6 @@ public static class SnapshotShare
 
         bool ChangeSystemRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement) =>
             changes.TryGetValue(key.ToArray(), out replacement);
-
-        bool Omit(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement)
-        {
-            replacement = null;
-            return copy!.Omits(key, value);
-        }
 
         // No incarnation is accepted, so the first leader is elected by a recovery, which needs all nodes and skips used revisions.
         Configuration Members(ImmutableSortedSet<int> voters) =>

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Lattice.Core.Groups;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Storage;
 
@@ -118,6 +117,3 @@ internal static class StorageMetrics
             meter.CreateObservableGauge(name, () => properties.Sum(engine().GetStatistic), unit, meaning);
     }
 }
-
-/// <summary>The components that hold and check the files of a node.</summary>
-internal sealed record StorageParts(NodeCore Core, SnapshotFileStore Snapshots, ScrubThread Scrub, IStateEngine Engine);

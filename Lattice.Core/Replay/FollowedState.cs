@@ -130,6 +130,9 @@ public sealed class FollowedState : IDisposable
     /// <summary>Makes the committed entries durable.</summary>
     public void Flush() => _scratch.Engine.Flush();
 
+    /// <summary>Removes the bytes of deleted records from the files, up to the last <see cref="Flush"/>. Blocks. Any thread.</summary>
+    public void Purge(CancellationToken cancellation) => _scratch.Rewrite(cancellation);
+
     public void Dispose() => _scratch.Dispose();
 
     private static FollowedState Create(IStateEngine engine, NodeCoreOptions node, Func<ScratchState, ClusterReplay> open)

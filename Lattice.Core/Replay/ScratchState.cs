@@ -19,6 +19,8 @@ public sealed class ScratchState : IDisposable
 
     internal RecordCache Cache { get; init; } = new(0);
 
+    internal void Rewrite(CancellationToken cancellation) => _inner.Rewrite(cancellation);
+
     public void FlushIfFull()
     {
         if (_isFull)

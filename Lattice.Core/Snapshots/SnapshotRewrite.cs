@@ -11,7 +11,7 @@ namespace Lattice.Core.Snapshots;
 /// <param name="key">The record's key.</param>
 /// <param name="value">Its value.</param>
 /// <param name="replacement">The new value; null removes the record.</param>
-internal delegate bool RecordChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement);
+public delegate bool RecordChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement);
 
 /// <summary>
 /// Changes the snapshot of a group. The digest is adjusted by the change and never computed again, so it still detects damaged rows.

@@ -53,6 +53,9 @@ internal sealed class ChangeHistory(RecordStore store)
     /// <summary>Revision of the last new change record or topic table.</summary>
     public ulong Version { get; private set; }
 
+    /// <summary>Revision of the oldest change record; null if there is none.</summary>
+    public ulong? OldestRevision => _first < _records.Count ? _records[_first].Revision : null;
+
     public bool IsEmpty => Bytes == 0 && Topics.IsEmpty;
 
     /// <summary>Follows a committed change of a system record.</summary>

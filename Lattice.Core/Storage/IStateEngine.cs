@@ -59,6 +59,9 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <param name="spareBytes">Returns the free space that rewritten rows may take until their former files are deleted.</param>
     /// <param name="cancellation">Ends the compaction.</param>
     void Compact(byte[] from, byte[] to, Func<long> spareBytes, CancellationToken cancellation) { }
+
+    /// <summary>Like <see cref="Compact"/> for all rows, and leaves no file with a deleted or replaced value that is flushed.</summary>
+    void Rewrite(CancellationToken cancellation) { }
 }
 
 /// <summary>Reads from an <see cref="IStateEngine"/> or from a snapshot of it.</summary>

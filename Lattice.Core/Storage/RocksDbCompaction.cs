@@ -25,6 +25,20 @@ internal sealed class RocksDbCompaction(IEngineStatistics figures, nint db, byte
         }
     }
 
+    /// <inheritdoc cref="IStateEngine.Rewrite"/>
+    public void Rewrite(CancellationToken cancellation)
+    {
+        using CancellationTokenRegistration stop = cancellation.Register(() => RocksDbLibrary.DisableManualCompaction(db));
+        WaitForOlderSnapshots(cancellation);
+
+        // The first pass drops the rows. In the second one, the values that remain leave the blob files of the deleted ones.
+        Compact(blobCutoff: 0);
+        if (figures.GetStatistic("rocksdb.live-blob-file-garbage-size") > 0)
+        {
+            Compact(blobCutoff: 1);
+        }
+    }
+
     /// <summary>A compaction keeps the rows that an open snapshot can see, such as that of a scrub or a backup.</summary>
     private void WaitForOlderSnapshots(CancellationToken cancellation)
     {

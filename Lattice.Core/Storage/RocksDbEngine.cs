@@ -179,6 +179,10 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         new RocksDbCompaction(this, _db, from, to).Run(spareBytes, cancellation);
 
     /// <inheritdoc/>
+    public void Rewrite(CancellationToken cancellation) =>
+        new RocksDbCompaction(this, _db, from: [0], to: [byte.MaxValue, byte.MaxValue]).Rewrite(cancellation);
+
+    /// <inheritdoc/>
     public void AdaptToFreeSpace(long freeBytes)
     {
         bool isScarce = freeBytes < ScarceBytes;

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
@@ -33,6 +35,12 @@ public static class CallDemands
             if (call.Name == AdminCalls.WriteEtcd.Name && CallCodec.Decode<EtcdWrite>(call.Arguments) is { Key: { } key } write)
             {
                 return OfRange(call.Name, role, key, [.. key, 0]) with { Deletes = write.Value is null };
+            }
+
+            if (call.Name == AdminCalls.Erase.Name && CallCodec.Decode<EraseArguments>(call.Arguments) is { Service: { } service })
+            {
+                var all = KeyRange.Prefix(RecordKey.Prefix(service));
+                return OfRange(call.Name, role, all.From.ToArray(), all.To.ToArray()) with { Deletes = true };
             }
         }
         catch (JsonException)

@@ -27,13 +27,15 @@ internal sealed class LocalClients(RequestPipeline pipeline, NodeInfo node) : IL
     /// <summary>Creates a client that needs no token, for requests that the node makes itself or has authorized already.</summary>
     /// <param name="node">The node's services.</param>
     /// <param name="countsReads">Whether its reads show as load of clients.</param>
-    public static LatticeClient CreateOwn(IServiceProvider node, bool countsReads)
+    /// <param name="seesErased">Whether it passes the <see cref="IErasureGate"/>.</param>
+    public static LatticeClient CreateOwn(IServiceProvider node, bool countsReads, bool seesErased = false)
     {
         var open = new RequestPipeline(
             node.GetRequiredService<ShardRouter>(),
             node.GetRequiredService<CallDispatcher>(),
             node.GetRequiredService<TopologySource>(),
-            node.GetRequiredService<PageAdmission>()
+            node.GetRequiredService<PageAdmission>(),
+            seesErased ? null : node.GetRequiredService<IErasureGate>()
         )
         {
             CountsReads = countsReads,

@@ -16,6 +16,7 @@ internal sealed record Requester(ClientIdentity Identity, CancellationToken Left
 /// Takes a client's request to its reply: authorizes it, admits it within the token's quotas, and passes it to its group or its
 /// handler. Every request is authorized again, so that a revoked token is rejected immediately.
 /// </summary>
+/// <param name="erasures">Null for the client that erases.</param>
 /// <param name="authorizer">Null: clients need no token.</param>
 /// <param name="gate">Null: clients need no token.</param>
 internal sealed class RequestPipeline(
@@ -23,6 +24,7 @@ internal sealed class RequestPipeline(
     CallDispatcher calls,
     TopologySource topology,
     PageAdmission pages,
+    IErasureGate? erasures,
     TokenAuthorizer? authorizer = null,
     RequestGate? gate = null
 )
@@ -72,6 +74,12 @@ internal sealed class RequestPipeline(
 
     private async ValueTask<ReplyFrame> ServeBatchAsync(Requester client, RequestFrame request)
     {
+        if (erasures is { IsOpen: false } && !await erasures.WaitAsync(TimeSpan.FromMilliseconds(request.TimeoutMs)).ConfigureAwait(false))
+        {
+            const string Message = "The node first removes the erased grains that a recovery may have brought back. Nothing was done.";
+            return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Overloaded, Message = Message });
+        }
+
         var batch = new ShardRequest
         {
             Payload = request.Payload,

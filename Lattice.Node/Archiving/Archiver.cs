@@ -94,7 +94,8 @@ internal sealed class Archiver(
             root,
             own.Timeline,
             check,
-            new SnapshotSchedule(cluster, barrier, Policy, own.Timeline, state, snapshots)
+            new SnapshotSchedule(cluster, barrier, Policy, own.Timeline, state, snapshots),
+            withdrawals
         );
         Handover handover = _handover = new Handover(cluster, Policy, own.Timeline, requests, pauses, log);
         Task handingOver = handover.RunAsync(ended.Token);

@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Hosting;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Archiving;
 
@@ -14,7 +15,8 @@ internal sealed class TimelineUpkeep(
     ArchiveRoot root,
     Timeline timeline,
     ChainCheck check,
-    SnapshotSchedule snapshots
+    SnapshotSchedule snapshots,
+    NodeWithdrawals withdrawals
 )
 {
     private readonly Chore _checking = new("The check of the target");
@@ -139,7 +141,13 @@ internal sealed class TimelineUpkeep(
         // A node with a shorter time must not delete what the others promise.
         IEnumerable<int> days = (await cluster.GetStatusOfAllAsync()).Select(node => node.Status?.ArchiveKeepDays ?? 0);
         TimeSpan keep = TimeSpan.FromDays(days.Append((int)policy.Keep.TotalDays).Max());
-        await Retention.ApplyAsync(timeline, await root.ListAsync(damaged: static _ => { }), nowMs, keep);
+        IReadOnlyList<Timeline> all = await root.ListAsync(damaged: static _ => { });
+        if (withdrawals.Current.Erasures is [_, ..] erasures)
+        {
+            await Retention.DeleteErasedAsync(timeline, all, nowMs, keep, erasures.Min(erasure => erasure.Revision));
+        }
+
+        await Retention.ApplyAsync(timeline, all, nowMs, keep);
         await root.DeleteVerificationsAsync(Math.Min(await root.FindVerificationAsync(nowMs), Moment.Before(nowMs, keep)));
     }
 

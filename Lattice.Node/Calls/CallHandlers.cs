@@ -6,6 +6,7 @@ using Lattice.Node.Telemetry;
 using Lattice.Node.Tokens;
 using Lattice.Node.Usage;
 using Lattice.Node.Verifiers;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Node.Calls;
@@ -22,6 +23,7 @@ internal sealed class CallHandlers(
     ClusterUsage usage,
     IEtcdCalls etcd,
     ForcedResumption resumption,
+    ErasureWithdrawals erasures,
     AuditTrail audit,
     TimeProvider time
 )
@@ -56,6 +58,7 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.WriteEtcd, (a, caller) => etcd.WriteAsync(a, caller.Bearer));
         calls.Map(AdminCalls.CompactEtcd, (a, _) => etcd.CompactAsync(a.Revision));
         calls.Map(AdminCalls.ImportEtcd, ImportEtcdAsync);
+        calls.Map(AdminCalls.Erase, (a, _) => erasures.AddAsync(a));
         return calls;
     }
 

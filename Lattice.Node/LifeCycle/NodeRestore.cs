@@ -246,7 +246,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
     private BackupManifest Extract(BackupFile backup, string path, bool isOfCluster)
     {
         ImmutableSortedSet<int>? members = options.NewMembers ? [settings.Node, .. settings.Cluster.Peers.Select(peer => peer.Id)] : null;
-        ClusterCopy? copy = options.IsCopy ? new ClusterCopy(settings.Cluster.Name, ProviderRecords.PointsToProcesses) : null;
+        ClusterCopy? copy = options.IsCopy ? new ClusterCopy(settings.Cluster.Name, ProviderRecords.ChangesInCopy) : null;
         long length = 0;
         using IDiskFile file = disk.Open(path, DiskFileMode.Create);
         BackupManifest manifest =
@@ -286,7 +286,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         };
     }
 
-    /// <summary>Gives the restored data all reachable withdrawals. Returns what the operator has to know about its tokens.</summary>
+    /// <summary>Gives the restored data all reachable withdrawals. Returns what the operator has to know about them.</summary>
     private List<string> CarryWithdrawals(BackupManifest manifest, string snapshot, DateTimeOffset now)
     {
         WithdrawalList? ofNode = WithdrawalFile.Read(disk, Data);
@@ -304,18 +304,29 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
             WithdrawalFile.Write(disk, _staging.Prepared, tokens.Withdrawals);
         }
 
-        if (settings.Security.TokensFile.Length == 0)
+        List<string> notices = [];
+        Action<string> tell = options.Confirm ?? notices.Add;
+        if (carried.Erasures.Length > 0 && carried.ForgottenUntil >= manifest.TakenAt)
         {
-            return [];
+            tell(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The nodes no longer know the grains that were erased until {carried.ForgottenUntil:u}. Some may come back."
+                )
+            );
         }
 
-        List<string> notices = [.. tokens.DescribeMissingSecrets()];
+        if (settings.Security.TokensFile.Length == 0)
+        {
+            return notices;
+        }
+
+        notices.AddRange(tokens.DescribeMissingSecrets());
         bool areLaterOnesListed = ClusterLevel.Of(ReadSystemRecord(reader, ClusterLevel.Key)) >= FeatureLevels.Withdrawals;
         bool areAllKnown =
             areLaterOnesListed && ofNode is not null && _checks.HasDataOf(manifest) && !(carried.ForgottenUntil >= manifest.TakenAt);
         if (!areAllKnown && tokens.DescribeValid(manifest.TakenAt, areLaterOnesListed && options.Archived is not null) is { } valid)
         {
-            Action<string> tell = options.Confirm ?? notices.Add;
             tell(valid);
         }
 

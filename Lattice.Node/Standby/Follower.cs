@@ -26,6 +26,7 @@ internal sealed class Follower : IDisposable
         (NextSegment, UntilMs, MatchedMs) = directory.File.Checkpoint;
         _completeMs = UntilMs;
         state.Writing = NoteMembership;
+        state.Writing += NoteErasure;
     }
 
     public FollowedState State { get; }
@@ -46,6 +47,9 @@ internal sealed class Follower : IDisposable
 
     /// <summary>Whether the last attempt has ended before the source has answered.</summary>
     public bool LacksAnswer { get; private set; }
+
+    /// <summary>Whether the files may still have the bytes of an erased grain. That covers two daily purges.</summary>
+    public bool HasRecentErasure => _directory.File.ErasedMs > Moment.Before(UntilMs, TimeSpan.FromDays(3));
 
     /// <summary>Null below the feature level of histories.</summary>
     public History? History => Loaded.Timeline.History ?? State.RecordedHistory;
@@ -140,6 +144,14 @@ internal sealed class Follower : IDisposable
         ulong committedMs = Math.Min(Math.Min(_completeMs, untilMs), (State.WaitingMs - 1) ?? ulong.MaxValue);
         UntilMs = Math.Max(UntilMs, Moment.Before(committedMs, _margin.After(segment)));
         MatchedMs = State.IsProven ? UntilMs : MatchedMs;
+    }
+
+    private void NoteErasure(ReadOnlySpan<byte> written, ReadOnlySpan<byte> value)
+    {
+        if (ProviderRecords.IsKeyOfErasure(written) && _directory.File.ErasedMs != Loaded.ReachedMs)
+        {
+            _directory.Save(_directory.File with { ErasedMs = Loaded.ReachedMs });
+        }
     }
 
     private void NoteMembership(ReadOnlySpan<byte> written, ReadOnlySpan<byte> value)

@@ -24,6 +24,9 @@ internal sealed record StandbyFile(Member Self, ulong[] Ended, int Version = 1)
     /// <summary>The state has at least this.</summary>
     public Checkpoint Checkpoint { get; init; }
 
+    /// <summary>About when the last replayed erasure of a grain was; null if there was none.</summary>
+    public ulong? ErasedMs { get; init; }
+
     public StandbyCut? Cut { get; init; }
 
     /// <summary>The seal of a promotion without a source that the node has agreed to. It agrees to no other.</summary>

@@ -82,7 +82,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
             Open();
         }
 
-        await (Follower is null ? Task.CompletedTask : _scrub.ContinueAsync(Follower.State));
+        await (Follower is null ? Task.CompletedTask : _scrub.ContinueAsync(Follower.State, Follower.HasRecentErasure));
     }
 
     public Task HurryRowCheckAsync() => _scrub.HurryAsync();

@@ -5,13 +5,18 @@ using Lattice.Node.Hosting;
 
 namespace Lattice.Node.Standby;
 
-/// <summary>Reads the stored rows of a standby again and again. The replay only compares the digests of what it changes.</summary>
+/// <summary>
+/// Reads the stored rows of a standby again and again. The replay only compares the digests of what it changes. After an erasure, one round
+/// a day also purges the files.
+/// </summary>
 internal sealed class StandbyScrub
 {
     private readonly StandbyDevices _devices;
     private readonly BackgroundCheck _rounds;
     private FollowedState _state = null!;
     private bool _isHurried = true;
+    private bool _hasErasure;
+    private long? _purgedAt;
 
     public StandbyScrub(StandbyDevices devices, ArchivePolicy source)
     {
@@ -32,9 +37,9 @@ internal sealed class StandbyScrub
     public void NoteLoaded() => HasPassed = true;
 
     /// <exception cref="DamagedRowsException">A round has found damage.</exception>
-    public async Task ContinueAsync(FollowedState state)
+    public async Task ContinueAsync(FollowedState state, bool hasErasure)
     {
-        _state = state;
+        (_state, _hasErasure) = (state, hasErasure);
         await _rounds.ContinueAsync();
         HasPassed |= _rounds is { HasResult: true, Finding: null };
     }
@@ -55,9 +60,23 @@ internal sealed class StandbyScrub
     private Task<string?> BeginRound(CancellationToken stop)
     {
         long bytesPerSecond = _isHurried || !HasPassed ? 0 : _devices.ScrubBytesPerSecond;
-        _isHurried = false;
+        bool purges =
+            _hasErasure && bytesPerSecond > 0 && !(_purgedAt is { } at && _devices.Time.GetElapsedTime(at) < TimeSpan.FromDays(1));
+        (_isHurried, _purgedAt) = (false, purges ? _devices.Time.GetTimestamp() : _purgedAt);
         var check = new RowCheck(_state);
-        return Task.Run(() => Run(check, bytesPerSecond, stop), CancellationToken.None);
+        FollowedState state = _state;
+        return Task.Run(RunAndPurge, CancellationToken.None);
+
+        string? RunAndPurge()
+        {
+            string? failure = Run(check, bytesPerSecond, stop);
+            if (purges)
+            {
+                state.Purge(stop);
+            }
+
+            return failure;
+        }
     }
 
     /// <summary>Returns why the round has to be repeated; null if it has passed.</summary>

@@ -19,7 +19,7 @@ internal sealed class LoginWithdrawals(NodeWithdrawals own, WithdrawalExchange e
 
     public void Withdraw(IEnumerable<string> logins)
     {
-        if (own.IsUsed)
+        if (own.HasTokens)
         {
             own.Learn(WithdrawalList.None.With(logins.Select(login => new Withdrawal(Withdrawal.Login, login, time.GetUtcNow()))));
         }
@@ -27,7 +27,7 @@ internal sealed class LoginWithdrawals(NodeWithdrawals own, WithdrawalExchange e
 
     public async Task WithdrawEverywhereAsync(IReadOnlyCollection<string> logins)
     {
-        if (own.IsUsed && logins.Count > 0)
+        if (own.HasTokens && logins.Count > 0)
         {
             Withdraw(logins);
             await exchange.SaveEverywhereAsync();

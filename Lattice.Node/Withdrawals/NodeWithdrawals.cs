@@ -23,12 +23,14 @@ internal sealed partial class NodeWithdrawals
     public NodeWithdrawals(NodeInfo node, ReplicaHost host, IEnumerable<IWithdrawalSource> sources, ILogger<NodeWithdrawals> logger)
     {
         (_node, _host, _sources, _logger) = (node, host, [.. sources], logger);
-        _saved = IsUsed ? TryRead() : null;
+        _saved = TryRead();
         _current = _saved ?? WithdrawalList.None;
     }
 
-    /// <summary>False if nothing can be withdrawn on this node.</summary>
-    public bool IsUsed => _sources.Length > 0;
+    /// <summary>False while the node has neither tokens nor a withdrawal. It then keeps no list on its disk or in its archive.</summary>
+    public bool IsUsed => HasTokens || _current.Count > 0;
+
+    public bool HasTokens => _sources.Length > 0;
 
     /// <summary>The same object until it changes. It may lack the latest withdrawals of the node's own state.</summary>
     public WithdrawalList Current => _current;

@@ -13,6 +13,7 @@ internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
     public const string ChangedRights = "changed";
     public const string LaterSecret = "successor";
     public const string Login = "login";
+    public const string Erased = "erased";
 
     /// <summary>For <see cref="RotatedSecret"/>: the lifetime of the secret that has replaced it; null if that does not expire.</summary>
     public TimeSpan? NextLifetime { get; init; }
@@ -23,13 +24,20 @@ internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
     /// <summary>For <see cref="ChangedRights"/>: the token after the change.</summary>
     public TokenRecord? Rights { get; init; }
 
-    /// <summary>For <see cref="ChangedRights"/>: the revision of the cluster's tokens that has these rights.</summary>
+    /// <summary>For <see cref="Erased"/>: the service id of the application.</summary>
+    public string? Service { get; init; }
+
+    /// <summary>
+    /// For <see cref="ChangedRights"/>: the revision of the cluster's tokens that has these rights. For <see cref="Erased"/>: its time in
+    /// milliseconds, so that a repetition replaces it.
+    /// </summary>
     public ulong Revision { get; init; }
 
     /// <summary>For <see cref="ChangedRights"/>: where it was seen. A change does not replace that of another history.</summary>
     public ulong History { get; init; }
 
-    internal (string Kind, string Hash, ulong History) Key => (Kind, Hash, History);
+    // With the service, one application cannot replace the erasure of another.
+    internal (string Kind, string Hash, ulong History) Key => (Kind + Service, Hash, History);
 
     /// <summary>Decides between two entries with the same key, on every node alike.</summary>
     public bool Replaces(Withdrawal other) => Revision == other.Revision ? At < other.At : Revision > other.Revision;

@@ -47,7 +47,7 @@ internal sealed partial class WithdrawalExchange(
     /// Called when the node listens, and before its replicas start. Of two nodes, the later one thus reaches the other, and both know all
     /// withdrawals before they form a majority. A silent peer delays it by a second.
     /// </summary>
-    public Task BeforeStartAsync() => own.IsUsed ? AskAsync(members.Others()) : Task.CompletedTask;
+    public Task BeforeStartAsync() => AskAsync(members.Others());
 
     /// <summary>
     /// Precedes the reply to a withdrawal. A node that is killed a moment later may not find the change in its state at its next start, so
@@ -58,11 +58,6 @@ internal sealed partial class WithdrawalExchange(
     /// <summary>Gives all nodes that answer the withdrawals that any of them or an archive has.</summary>
     public async Task BeforeForcedElectionAsync()
     {
-        if (!own.IsUsed)
-        {
-            return;
-        }
-
         await Task.WhenAll(ReadAsync(node.Archive), ReadAsync(node.Standby?.Source), AskAsync(members.Others()));
         await AskAsync(UntoldPeers.Where(_told.ContainsKey));
     }
@@ -97,13 +92,8 @@ internal sealed partial class WithdrawalExchange(
     /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        if (!own.IsUsed)
-        {
-            return;
-        }
-
         own.Save();
-        if (_askedWithLessons != own.Lessons || HasPassed(_askedAt, RetryInterval))
+        if (own.IsUsed && (_askedWithLessons != own.Lessons || HasPassed(_askedAt, RetryInterval)))
         {
             (_askedAt, _askedWithLessons) = (time.GetTimestamp(), own.Lessons);
             await AskAsync(UntoldPeers).WaitAsync(stopping);

@@ -26,6 +26,8 @@ public sealed class WithdrawalList
 
     internal IEnumerable<Withdrawal> Entries => _entries.Values;
 
+    internal Withdrawal[] Erasures => field ??= [.. Entries.Where(entry => entry is { Kind: Withdrawal.Erased, Service: not null })];
+
     private ILookup<string, Withdrawal> ByOrigin => field ??= Entries.ToLookup(entry => OriginOf(entry.Hash), StringComparer.Ordinal);
 
     /// <exception cref="InvalidDataException">The bytes are no list. The message continues a sentence about them.</exception>
@@ -47,6 +49,9 @@ public sealed class WithdrawalList
 
     /// <summary>Whether a login of <see cref="ILoginWithdrawals"/> is withdrawn.</summary>
     public bool HasLogin(string login) => _entries.ContainsKey((Withdrawal.Login, login, 0));
+
+    /// <summary>Returns the hash and the time of each erasure of a grain or a stream.</summary>
+    public IEnumerable<(string Hash, ulong AtMs)> ListErasures() => Erasures.Select(entry => (entry.Hash, entry.Revision));
 
     /// <summary>Returns the same object if the entries add nothing.</summary>
     internal WithdrawalList With(IEnumerable<Withdrawal> entries) => With(entries, forgottenUntil: null);
@@ -75,15 +80,19 @@ public sealed class WithdrawalList
     {
         var kept = new Dictionary<(string Kind, string Hash, ulong History), Withdrawal>();
         int bytes = 0;
-        foreach (Withdrawal entry in NewestFirst(entries))
+
+        // Any application can erase grains. That must not push a revoked token out.
+        foreach (Withdrawal entry in NewestFirst(entries).OrderBy(entry => entry.Kind == Withdrawal.Erased))
         {
             bytes += JsonSerializer.SerializeToUtf8Bytes(entry, WithdrawalJson.Default.Withdrawal).Length;
             if (bytes > MaxBytes)
             {
-                return new WithdrawalList(kept, Later(forgottenUntil, entry.At));
+                forgottenUntil = Later(forgottenUntil, entry.At);
             }
-
-            kept.Add(entry.Key, entry);
+            else
+            {
+                kept.Add(entry.Key, entry);
+            }
         }
 
         return new WithdrawalList(kept, forgottenUntil);

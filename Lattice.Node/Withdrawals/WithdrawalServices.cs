@@ -9,6 +9,7 @@ internal static class WithdrawalServices
         services
             .AddSingleton<NodeWithdrawals>()
             .AddSingleton<WithdrawalExchange>()
+            .AddSingleton<ErasureWithdrawals>()
             .AddSingleton<ILoginWithdrawals, LoginWithdrawals>()
             .AddSingleton<IRebuildParticipant>(static provided => provided.GetRequiredService<WithdrawalExchange>())
             .AddHostedService(static provided => provided.GetRequiredService<WithdrawalExchange>());

@@ -112,6 +112,8 @@ public static class LatticeSiloBuilderExtensions
         silo.Services.AddProviderOptions(Options.DefaultName, "The reminder table", configure);
         silo.Services.AddDataProvider<LatticeReminderOptions>(Options.DefaultName);
         silo.Services.AddSingleton<IReminderTable, LatticeReminderTable>();
+        silo.Services.TryAddSingleton<ReminderPause>();
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, ReminderPause.Filter>());
         silo.Services.TryAddSingleton<FormerReminders>();
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, FormerReminders>());
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderGrantCheck>());
@@ -202,6 +204,8 @@ public static class LatticeSiloBuilderExtensions
         services.AddKeyedSingleton(key, (provided, _) => new DataProvider(name, provided.GetProviderOptions<TOptions>(name)));
         services.AddSingleton(provided => provided.GetRequiredKeyedService<DataProvider>(key));
         services.TryAddSingleton<ServiceOwner>();
+        services.TryAddSingleton(provided => new LatticeErasure(provided));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, OperatorRequests>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, SiloAdmission>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, LostWritesWatch>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StateUpkeep>());
@@ -255,7 +259,6 @@ public static class LatticeSiloBuilderExtensions
         services.TryAddSingleton(StateKind.FindAll);
         services.TryAddSingleton(provided => new LatticeMove(provided));
         services.TryAddScoped(typeof(StateOutbox<>));
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, OperatorRequests>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, MigrationGuard>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OutboxCallFilter>());
         services.AddKeyedSingleton(name, (provided, _) => StorageOf(provided).Indexes);

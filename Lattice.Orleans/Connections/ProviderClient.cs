@@ -5,16 +5,22 @@ using Lattice.Client.Core;
 using Lattice.Client.Core.Recipes;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 
 namespace Lattice.Orleans.Connections;
 
 /// <summary>
 /// The client as the providers see it: each request without a caller is <see cref="BackgroundWork"/>. That includes the polling and the
-/// heartbeats for which Orleans calls the providers.
+/// heartbeats for which Orleans calls the providers. It refuses the writes of erased grains.
 /// </summary>
 [SuppressMessage("Usage", "MA0100", Justification = "A request keeps the mark that it had at its start.")]
-internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : ILatticeClient, IClientClock, IClientHistory, ILimitedScans
+internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls, ClosedGrains closed)
+    : ILatticeClient,
+        IClientClock,
+        IClientHistory,
+        ILimitedScans,
+        IErasingClient
 {
     public TimeProvider Time => IClientClock.Of(inner);
 
@@ -37,6 +43,7 @@ internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : I
         CancellationToken cancellation = default
     )
     {
+        closed.RequireOpen(key.Span);
         using BackgroundWork.Scope? scope = EnterIfNoCaller();
         return inner.PutAsync(key, value, timeToLive, cancellation);
     }
@@ -55,12 +62,14 @@ internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : I
         CancellationToken cancellation = default
     )
     {
+        closed.RequireOpen(key.Span);
         using BackgroundWork.Scope? scope = EnterIfNoCaller();
         return inner.CompareAndSetAsync(key, expected, value, timeToLive, cancellation);
     }
 
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default)
     {
+        closed.RequireOpen(command);
         using BackgroundWork.Scope? scope = EnterIfNoCaller();
         return inner.ExecuteAsync(command, cancellation);
     }
@@ -115,6 +124,8 @@ internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls) : I
         using BackgroundWork.Scope? scope = EnterIfNoCaller();
         return inner.GetLeaseAsync(lease, cancellation);
     }
+
+    public Task<EraseReply> WithdrawAsync(EraseArguments erasure) => IErasingClient.WithdrawAsync(inner, erasure);
 
     private bool IsBackground => ClientTelemetry.IsTraced && !calls.HasCaller;
 

@@ -18,6 +18,8 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
     private readonly ServiceOwner? _owner = services.GetService<ServiceOwner>() is { IsNeeded: true } owner ? owner : null;
     private readonly ConcurrentDictionary<LatticeProviderOptions, bool> _admitted = new();
 
+    public ClosedGrains Closed { get; } = new();
+
     /// <summary>Returns the provider's client, once it is known that the data belongs to this application.</summary>
     /// <exception cref="LatticeException">The cluster is unavailable. The next call tries again.</exception>
     /// <exception cref="OrleansConfigurationException">The data belongs to another application.</exception>
@@ -65,7 +67,8 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
     private bool IsOfReplacedCluster(LatticeClientOptions separate) =>
         _replacedGateways.Value is [_, ..] replaced && separate.Gateways.Intersect(replaced).Any();
 
-    private ProviderClient? FindShared(string? key) => ApplicationClient.Find(services, key) is { } client ? new(client, _calls) : null;
+    private ProviderClient? FindShared(string? key) =>
+        ApplicationClient.Find(services, key) is { } client ? new(client, _calls, Closed) : null;
 
     private async ValueTask<ILatticeClient> AdmitAsync(ServiceOwner owner, LatticeProviderOptions options)
     {
@@ -84,7 +87,7 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
         );
         try
         {
-            return new ProviderClient(await connection.Value.ConfigureAwait(false), _calls);
+            return new ProviderClient(await connection.Value.ConfigureAwait(false), _calls, Closed);
         }
         catch
         {

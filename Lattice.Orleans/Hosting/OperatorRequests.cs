@@ -1,5 +1,7 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.Erasures;
+using Lattice.Grains;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Layouts;
@@ -7,44 +9,36 @@ using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Lattice.Orleans.Hosting;
 
-/// <summary>Executes the <see cref="SiloRequests"/> for whose states and indexes this silo has the classes.</summary>
+/// <summary>Executes the <see cref="SiloRequests"/> for which this silo has the classes, and follows the erasures.</summary>
 internal sealed class OperatorRequests(IServiceProvider services, ILogger<OperatorRequests> logger)
     : Upkeep("the requests of 'lattice grains'", ProviderClock.Of(services), logger)
 {
     private const int MaxRunning = 4;
 
     private readonly List<Task> _running = [];
+    private readonly List<LatticeProviderOptions> _clusters = DataClusters.Of(services);
+    private readonly ProviderClients _clients = services.GetRequiredService<ProviderClients>();
+    private readonly string _service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
 
     protected override async Task<TimeSpan> StepAsync(CancellationToken cancellation)
     {
         await ObserveEndedAsync().ConfigureAwait(false);
-        var byCluster = new Dictionary<ILatticeClient, List<LatticeGrainStorage>>();
-        foreach (LatticeGrainStorage storage in services.GetKeyedServices<LatticeGrainStorage>(KeyedService.AnyKey))
+        List<KeyValuePair<string, ulong>> closed = [];
+        foreach (LatticeProviderOptions cluster in _clusters)
         {
-            ILatticeClient client = await storage.States.ConnectAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-            byCluster.TryAdd(client, []);
-            byCluster[client].Add(storage);
+            ILatticeClient client = await _clients.GetAsync(cluster).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            closed.AddRange(
+                await new ErasureMarks(client, _service).ReadClosedAsync(ReadConsistency.Local, cancellation).ConfigureAwait(false)
+            );
+            await StartRequestsAsync(cluster, new SiloRequests(client, _service, Time), cancellation).ConfigureAwait(false);
         }
 
-        foreach ((ILatticeClient client, List<LatticeGrainStorage> storages) in byCluster)
-        {
-            var requests = new SiloRequests(client, storages[0].States.Service, Time);
-            foreach ((byte[] key, SiloRequest request) in await requests.FindAsync(cancellation).ConfigureAwait(false))
-            {
-                if (
-                    _running.Count < MaxRunning
-                    && storages.Select(storage => FindWork(storage, request, cancellation)).FirstOrDefault(work => work is not null)
-                        is { } found
-                )
-                {
-                    _running.Add(requests.AnswerAsync(key, () => AnswerFailureAsync(found), cancellation));
-                }
-            }
-        }
-
+        _clients.Closed.Update(closed);
         return SiloRequests.Interval;
     }
 
@@ -58,6 +52,34 @@ internal sealed class OperatorRequests(IServiceProvider services, ILogger<Operat
         {
             // The application's serializer and the functions of its indexes may throw anything.
             return new SiloAnswer(Error: e.Message);
+        }
+    }
+
+    private async Task StartRequestsAsync(LatticeProviderOptions cluster, SiloRequests requests, CancellationToken cancellation)
+    {
+        foreach ((byte[] key, SiloRequest request) in await requests.FindAsync(cancellation).ConfigureAwait(false))
+        {
+            if (_running.Count < MaxRunning && FindWork(cluster, request, cancellation) is { } found)
+            {
+                _running.Add(requests.AnswerAsync(key, () => AnswerFailureAsync(found), cancellation));
+            }
+        }
+    }
+
+    private Func<Task<SiloAnswer>>? FindWork(LatticeProviderOptions cluster, SiloRequest request, CancellationToken cancellation)
+    {
+        return request.Release is not null
+            ? ReleaseAsync
+            : services
+                .GetKeyedServices<LatticeGrainStorage>(KeyedService.AnyKey)
+                .Where(storage => services.GetProviderOptions<LatticeGrainStorageOptions>(storage.Name).SharesClusterWith(cluster))
+                .Select(storage => FindWork(storage, request, cancellation))
+                .FirstOrDefault(work => work is not null);
+
+        async Task<SiloAnswer> ReleaseAsync()
+        {
+            await new GrainRelease(services).RunAsync(request.Release!).ConfigureAwait(false);
+            return new SiloAnswer();
         }
     }
 

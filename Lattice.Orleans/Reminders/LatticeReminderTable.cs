@@ -23,12 +23,19 @@ internal class LatticeReminderTable : IReminderTable
     private readonly byte[] _prefix;
     private readonly SharedRead<List<ReminderEntry>> _beginning;
 
-    public LatticeReminderTable(IOptions<LatticeReminderOptions> options, ProviderClients clients, IOptions<ClusterOptions> cluster)
+    public LatticeReminderTable(
+        IOptions<LatticeReminderOptions> options,
+        ProviderClients clients,
+        IOptions<ClusterOptions> cluster,
+        ReminderPause pause
+    )
     {
         (_options, _clients) = (options, clients);
         _prefix = RecordKey.Prefix(cluster.Value.ServiceId, Folders.Reminders);
-        _beginning = new SharedRead<List<ReminderEntry>>(() =>
-            ScanAsync(_prefix, After(uint.MaxValue), CancellationToken.None, MaxSmallTable + 1)
+        _beginning = new SharedRead<List<ReminderEntry>>(async () =>
+            await pause.ReadAsync(await clients.GetAsync(options.Value).ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false)
+                ? []
+                : await ScanAsync(_prefix, After(uint.MaxValue), CancellationToken.None, MaxSmallTable + 1).ConfigureAwait(false)
         );
     }
 

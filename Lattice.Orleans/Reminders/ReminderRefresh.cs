@@ -1,6 +1,7 @@
 using System.Reflection;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.Erasures;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,12 +14,14 @@ namespace Lattice.Orleans.Reminders;
 /// <summary>
 /// Lets Orleans read the reminder table every few seconds while another set of silos runs, and once after its end. Orleans alone reads it
 /// every five minutes. It would skip the first tick of a reminder that the other set has registered shortly before its end.
+/// It does the same during a pause, and once after an erasure.
 /// </summary>
 internal sealed class ReminderRefresh(
     IServiceProvider services,
     IOptions<LatticeReminderOptions> options,
     IOptions<ClusterOptions> cluster,
     ProviderClients clients,
+    ReminderPause pause,
     ILogger<ReminderRefresh> logger
 ) : Upkeep("the reminders of other sets of silos", ProviderClock.Of(services), logger)
 {
@@ -28,20 +31,22 @@ internal sealed class ReminderRefresh(
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(2);
 
     private bool _wasShared;
+    private ErasedData _erased = ErasedData.None;
 
     protected override async Task<TimeSpan> StepAsync(CancellationToken cancellation)
     {
         bool isShared = await IsSharedAsync(cancellation).ConfigureAwait(false);
-        if (!isShared && !_wasShared)
+        ErasedData erased = clients.Closed.Erased;
+        if (!isShared && !_wasShared && !pause.IsPaused && erased.Hashes.IsSubsetOf(_erased.Hashes))
         {
             return Announcer.Interval;
         }
 
         long began = Time.GetTimestamp();
         await RefreshAsync().WaitAsync(cancellation).ConfigureAwait(false);
-        _wasShared = isShared;
-        TimeSpan pause = PausePerDuration * Time.GetElapsedTime(began);
-        return pause > ShortestPause ? pause : ShortestPause;
+        (_wasShared, _erased) = (isShared, erased);
+        TimeSpan rest = PausePerDuration * Time.GetElapsedTime(began);
+        return rest > ShortestPause ? rest : ShortestPause;
     }
 
     private async Task<bool> IsSharedAsync(CancellationToken cancellation)

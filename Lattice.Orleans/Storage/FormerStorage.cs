@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Erasures;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Json;
@@ -140,7 +141,15 @@ internal sealed class FormerStorage(
     {
         var former = new GrainState<T>(activators.GetActivator<T>().Create());
         await provider.Value.ReadStateAsync(id.Name, id.Grain, former).WaitAsync(cancellation).ConfigureAwait(false);
-        return former;
+        return former.RecordExists && await IsErasedAsync(id.Grain, cancellation).ConfigureAwait(false)
+            ? new GrainState<T>(activators.GetActivator<T>().Create())
+            : former;
+    }
+
+    private async Task<bool> IsErasedAsync(GrainId grain, CancellationToken cancellation)
+    {
+        var marks = new ErasureMarks(await states.ConnectAsync().ConfigureAwait(false), states.Service);
+        return await marks.ExistsAsync(ErasedData.OfGrain(states.Service, $"{grain}"), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Does nothing if another activation was faster.</summary>

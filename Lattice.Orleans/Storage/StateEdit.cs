@@ -3,8 +3,6 @@ using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.GrainData;
 using Lattice.Orleans.Json;
 using Lattice.Orleans.States;
-using Microsoft.Extensions.DependencyInjection;
-using Orleans.Core.Internal;
 
 namespace Lattice.Orleans.Storage;
 
@@ -113,18 +111,12 @@ internal abstract class StateEdit
             }
         }
 
-        /// <summary>Returns a warning if the grain may still have its former state. A grain that is not active is not activated.</summary>
+        /// <summary>Returns a warning if the grain may still have its former state.</summary>
         private async Task<string?> TryDeactivateAsync(GrainId id)
         {
             try
             {
-                IGrainFactory grains = services.GetRequiredService<IGrainFactory>();
-                IGrainManagementExtension grain = grains.GetGrain<IGrainManagementExtension>(id);
-                if (await grains.GetGrain<IManagementGrain>(0).GetActivationAddress(grain).ConfigureAwait(false) is not null)
-                {
-                    await grain.DeactivateOnIdle().ConfigureAwait(false);
-                }
-
+                await new GrainRelease(services).DeactivateAsync(id).ConfigureAwait(false);
                 return null;
             }
             catch (Exception e)

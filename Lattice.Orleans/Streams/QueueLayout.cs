@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Client.Core.Erasures;
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.Logging;
 
@@ -47,6 +48,13 @@ internal sealed partial class QueueLayout(
     public QueuePlan Wanted { get; } = new(options.QueueCount, options.RelaysOutboxEvents);
 
     public StreamLayout Current => _current;
+
+    /// <inheritdoc cref="Layout.IsPaused"/>
+    public bool IsPaused { get; private set; }
+
+    public bool IsErased(StreamId stream) =>
+        clients.Closed.Erased is { IsEmpty: false } erased
+        && erased.ContainsStream(service, new StreamName(stream.GetNamespace() ?? StreamName.NoNamespace, stream.GetKeyAsString()));
 
     public ValueTask<ILatticeClient> ConnectAsync() => clients.GetAsync(options);
 
@@ -126,6 +134,7 @@ internal sealed partial class QueueLayout(
         ILatticeClient lattice = await ConnectAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false);
         long began = time.GetTimestamp();
         Layout stored = await new LayoutRecords(lattice, service).UpdateAsync(change, cancellation).ConfigureAwait(false);
+        IsPaused = stored.IsPaused;
         StreamLayout? streams = stored.Streams.GetValueOrDefault(provider);
         if (streams is not null || !isSilo)
         {

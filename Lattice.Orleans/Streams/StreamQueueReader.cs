@@ -166,7 +166,7 @@ internal partial class StreamQueueReader(
         // The limit is taken after the last number, so that no event of a plan is read before that plan is known here.
         long last = await FindLastAsync(lattice, cancellation).ConfigureAwait(false);
         StreamLayout layout = streams.Layout.Current;
-        last = streams.Mapper.IsRead(id, layout) ? Math.Min(last, layout.LimitOf(queue.Number)) : 0;
+        last = streams.Mapper.IsRead(id, layout) && !streams.Layout.IsPaused ? Math.Min(last, layout.LimitOf(queue.Number)) : 0;
         if (!Place.IsAlone && _lastRead < last)
         {
             last = await FollowOtherSetsAsync(lattice, last).ConfigureAwait(false);
@@ -234,6 +234,12 @@ internal partial class StreamQueueReader(
     private void Offer(DecodedEvents decoded, List<IBatchContainer> offered)
     {
         long token = _lastRead + _base + streams.Layout.Current.TokenOffset;
+        if (streams.Layout.IsErased(decoded.Stream))
+        {
+            _unsettled.Delivered.Enqueue(Describe(decoded, token));
+            return;
+        }
+
         if (decoded.Events is not { } events)
         {
             SetAside(Describe(decoded, token) with { IsUnreadable = true }, decoded.Failure!);
@@ -492,8 +498,8 @@ internal partial class StreamQueueReader(
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The stream queue '{Queue}' lacks event {Number}, and perhaps later ones. Unless a restore or the queue's former owner "
-            + "has removed them, they have expired undelivered after the Retention of their publisher"
+        Message = "The stream queue '{Queue}' lacks event {Number}, and perhaps later ones. Unless a restore, an erasure or the queue's "
+            + "former owner has removed them, they have expired undelivered after the Retention of their publisher"
     )]
     private partial void LogMissing(string queue, long number);
 }

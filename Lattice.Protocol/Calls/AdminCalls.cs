@@ -41,6 +41,7 @@ internal static class AdminCalls
     public static readonly AdminCall<EtcdWrite, EtcdResult> WriteEtcd = new("IEtcdGrain.Write", LatticeRole.Write);
     public static readonly AdminCall<EtcdCompaction, EtcdResult> CompactEtcd = new("IEtcdGrain.Compact", LatticeRole.Write);
     public static readonly AdminCall<EtcdImport, EtcdResult> ImportEtcd = new("IEtcdGrain.Import");
+    public static readonly AdminCall<EraseArguments, EraseReply> Erase = new("INodeGrain.Erase", LatticeRole.Write);
 }
 
 internal sealed record NoArguments
@@ -85,6 +86,12 @@ internal sealed record RotateTokenArguments(TokenRotation Rotation, string Who);
 
 internal sealed record RevokeTokenArguments(string Name, string Who);
 
+/// <param name="Service">Service id of an Orleans application.</param>
+/// <param name="Hashes">Name its erased grains and streams.</param>
+internal sealed record EraseArguments(string Service, string[] Hashes);
+
+internal sealed record EraseReply(ulong AtMs, string? Refusal);
+
 /// <summary>JSON of the arguments and results of calls, without reflection.</summary>
 [JsonSourceGenerationOptions(
     IgnoreReadOnlyProperties = true,
@@ -127,4 +134,6 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(EtcdCompaction))]
 [JsonSerializable(typeof(EtcdImport))]
 [JsonSerializable(typeof(EtcdResult))]
+[JsonSerializable(typeof(EraseArguments))]
+[JsonSerializable(typeof(EraseReply))]
 internal sealed partial class CallJson : JsonSerializerContext;

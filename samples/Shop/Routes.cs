@@ -14,6 +14,8 @@ internal static class Routes
         );
         app.MapPost("/carts/{customer}/order", OrderAsync);
         app.MapGet("/customers/{customer}", CustomerAsync);
+        app.MapPost("/customers/{customer}/erase", EraseAsync);
+        app.MapGet("/report", Report.RunAsync);
         app.MapGet("/orders", OrdersAsync);
         app.MapGet("/orders/today", TodayAsync);
     }
@@ -46,6 +48,20 @@ internal static class Routes
                 points,
             }
         );
+    }
+
+    private static async Task EraseAsync(string customer, IGrainFactory grains, LatticeGrainStates states, LatticeErasure erasure)
+    {
+        // First the cart, so that no further order is placed.
+        await erasure.EraseAsync(
+            [grains.GetGrain<ICartGrain>(customer).GetGrainId(), grains.GetGrain<IPointsGrain>(customer).GetGrainId()],
+            [StreamId.Create("purchases", customer)]
+        );
+        List<GrainId> orders = await states.By(OrderIndexes.Newest).FindByFirstAsync(customer).Select(order => order.Grain).ToListAsync();
+        foreach (GrainId[] some in orders.Chunk(100))
+        {
+            await erasure.EraseAsync(some, streams: []);
+        }
     }
 
     private static async Task<IResult> OrdersAsync(string? after, LatticeGrainStates states)

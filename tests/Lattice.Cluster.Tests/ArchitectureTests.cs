@@ -50,7 +50,7 @@ public sealed class ArchitectureTests
         ["Lattice.Silo"] =
             "Configuration Connections Security Membership Analysis Logging Records Status Page Monitoring Etcd HttpApi Hosting "
             + "Standby Server",
-        ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications GrainData",
+        ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications GrainData Erasures",
         ["Lattice.Orleans"] =
             "Connections Json Layouts Classes Serializers Membership Directories Streams Reminders States Indexes Storage Journals "
             + "Transactions Moves Hosting",

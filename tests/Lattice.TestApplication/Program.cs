@@ -23,7 +23,10 @@ builder.UseOrleans(silo =>
             builder.Configuration.GetValue<int>("GatewayPort")
         )
         .UseLatticeClustering()
-        .AddLatticeGrainStorageAsDefault(o => o.Index<Claim>("code", c => c.Code, unique: true).AddIndex(count))
+        .AddLatticeGrainStorageAsDefault(o =>
+            o.Index<Claim>("code", c => c.Code, unique: true).AddIndex(count).Index<Address>("address", a => a.Text, unique: true)
+        )
+        .AddLatticeLogConsistencyProviderAsDefault()
         .UseLatticeReminderService()
         .UseLatticeGrainDirectoryAsDefault()
         .UseTransactions()

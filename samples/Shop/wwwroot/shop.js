@@ -21,10 +21,11 @@ async function post(path) {
   part("notice").textContent = answer?.ok ? "" : failure;
 }
 
+const item = text => Object.assign(document.createElement("li"), { textContent: text });
+
 function list(id, orders) {
-  part(id).replaceChildren(...orders.map(order => Object.assign(document.createElement("li"), {
-    textContent: `${time(order.placed)}, ${order.customer}: ${order.items.join(", ")} (${order.isShipped ? "shipped" : "placed"})`,
-  })));
+  part(id).replaceChildren(...orders.map(order =>
+    item(`${time(order.placed)}, ${order.customer}: ${order.items.join(", ")} (${order.isShipped ? "shipped" : "placed"})`)));
 }
 
 async function refresh() {
@@ -37,11 +38,12 @@ async function refresh() {
 }
 
 async function show() {
-  const [own, all, today] = await Promise.all([
-    read(`customers/${customer()}`), read(`orders?after=${encodeURIComponent(after)}`), read("orders/today")]);
+  const [own, all, today, report] = await Promise.all([
+    read(`customers/${customer()}`), read(`orders?after=${encodeURIComponent(after)}`), read("orders/today"), read("report")]);
   part("cart").textContent = own.cart.length ? `${own.cart.join(", ")}. Kept until ${time(own.expires)}.` : "Empty.";
   part("points").textContent = own.points;
   part("today").textContent = today;
+  part("report").replaceChildren(...(report.lines ?? [report.notice]).map(item));
   list("own", own.orders);
   list("all", all.orders);
   next = all.next ?? "";
@@ -54,6 +56,8 @@ for (const button of document.querySelectorAll("[data-item]")) {
 }
 
 part("order").onclick = () => post(`carts/${customer()}/order?coupon=${encodeURIComponent(part("coupon").value)}`).then(refresh);
+part("erase").onclick = () => confirm("Erase the cart, the orders and the points for good? The name cannot shop for an hour.")
+  && post(`customers/${customer()}/erase`).then(refresh);
 part("more").onclick = () => (after = next, refresh());
 while (true) {
   await refresh();

@@ -53,6 +53,25 @@ public sealed class RetentionTests : IDisposable
         Assert.Equal([1, 102], await FirstDaysAfterCleanupAsync(restored, 104 * Day, keepDays: 1));
     }
 
+    [Theory]
+    [InlineData(101, new[] { 100 })]
+    [InlineData(103, new[] { 1, 100 })]
+    public async Task The_timeline_from_before_a_restore_is_deleted_once_an_erasure_is_older_than_the_kept_days(ulong erased, int[] kept)
+    {
+        await _archive.WriteAsync(1, Days(1, 10));
+        Timeline restored = await _archive.WriteAsync(2, Days(100, 104));
+
+        await Retention.DeleteErasedAsync(
+            restored,
+            await _archive.Root.ListAsync(Assert.Fail),
+            104 * Day,
+            TimeSpan.FromDays(1),
+            erased * Day
+        );
+
+        Assert.Equal(kept, await FirstDaysAfterCleanupAsync(restored, 104 * Day, keepDays: 30));
+    }
+
     [Fact]
     public async Task A_damaged_snapshot_does_not_take_the_place_of_the_one_before_it()
     {

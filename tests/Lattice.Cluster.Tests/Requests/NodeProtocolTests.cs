@@ -28,7 +28,7 @@ public sealed class NodeProtocolTests
     public void Every_call_has_a_handler() =>
         Assert.Equal(
             Calls.Select(call => call.Name).Order(),
-            new CallHandlers(null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null!)
+            new CallHandlers(null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null!)
                 .CreateDispatcher()
                 .Names.Order()
         );

@@ -3,23 +3,26 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.EndToEnd.Tests.Mirrors;
 using Lattice.Grains.Requests;
 
 namespace Lattice.EndToEnd.Tests.Applications;
 
 /// <summary>The sample shop, as a process that is killed.</summary>
 [Full(Part.Applications)]
-public sealed class ShopTests : IDisposable
+public sealed class ShopTests : IClassFixture<PrivatePostgreSql>, IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly TestCluster _cluster = new(nodes: 1);
     private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{Ports.Free()}/") };
     private readonly int _siloPort = Ports.Free();
+    private readonly TestMirror _mirror;
     private LongProcess _shop;
 
-    public ShopTests()
+    public ShopTests(PrivatePostgreSql server)
     {
+        _mirror = new TestMirror(server, _cluster, "shop");
         _cluster.StartAll();
         _cluster.WaitUntilHealthy();
         _shop = StartShop();
@@ -28,6 +31,7 @@ public sealed class ShopTests : IDisposable
     public void Dispose()
     {
         _shop.Dispose();
+        _mirror.Dispose();
         _http.Dispose();
         _cluster.Dispose();
     }
@@ -80,6 +84,34 @@ public sealed class ShopTests : IDisposable
             page.WaitForAsync($"document.getElementById('{part}')?.innerText.includes('{text}') === true", Timeout);
     }
 
+    [Fact]
+    public async Task The_button_erases_a_customer_from_the_cluster_and_from_the_report()
+    {
+        _mirror.Start();
+        await Task.WhenAll(OrderAsync("ada"), OrderAsync("bob"));
+        await using Browser browser = await Browser.StartAsync();
+        BrowserPage page = await browser.OpenAsync(width: 800, height: 700, isDark: false);
+        await page.GoToAsync($"{_http.BaseAddress}");
+        await page.WaitForAsync(
+            "document.body?.innerText.includes('tea: 2 for 2') && document.body.innerText.includes('1 points')",
+            Timeout
+        );
+
+        await page.EvaluateAsync("window.confirm = () => true, document.getElementById('erase').click()");
+
+        await page.WaitForAsync(
+            "document.body.innerText.includes('tea: 1 for 1') && document.body.innerText.includes('0 points')",
+            Timeout
+        );
+        Assert.DoesNotMatch(@"(?<![0-9a-f])ada(?![0-9a-f])", _cluster.Run("scan", "shop/").Output);
+
+        async Task OrderAsync(string customer)
+        {
+            await PostAsync($"{customer}?item=tea");
+            await PostAsync($"{customer}/order");
+        }
+    }
+
     private async Task PostAsync(string call)
     {
         using HttpResponseMessage answer = await _http.PostAsync(new Uri($"carts/{call}", UriKind.Relative), null);
@@ -100,6 +132,7 @@ public sealed class ShopTests : IDisposable
         [
             $"--urls={_http.BaseAddress}",
             $"--ConnectionStrings:lattice={_cluster.GatewayOf(1)}",
+            $"--ConnectionStrings:reports={_mirror.Database}",
             $"--Orleans:Endpoints:SiloPort={_siloPort}",
         ];
         var shop = new LongProcess(new ProcessStartInfo(Path.Combine(project, build, "Shop"), arguments) { WorkingDirectory = project });

@@ -1,0 +1,256 @@
+using System.Text;
+using Lattice.Client;
+using Lattice.Client.Core.Applications;
+using Lattice.Core.Disk;
+using Lattice.Core.Snapshots;
+using Lattice.EndToEnd.Tests.Applications;
+using Lattice.EndToEnd.Tests.Archives;
+using Lattice.EndToEnd.Tests.Harness;
+using Lattice.Grains.Requests;
+using Lattice.TestApplication;
+
+namespace Lattice.EndToEnd.Tests.Mirrors;
+
+/// <summary>Erases a customer who has every kind of data. Her id and her address both contain the marker.</summary>
+[Full(Part.Mirror)]
+public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<PrivatePostgreSql>, IDisposable
+{
+    private const string Marker = "Qz7vKx2Jw9";
+    private const string Key = $"{Marker}@example.org";
+    private const string Ada = $"customer/{Key}";
+    private const string Billing = $"billing/{Key}";
+
+    private readonly TestFolder _folder = new();
+
+    private string Target => Directory.CreateDirectory(_folder.File("archive")).FullName;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task An_erased_customer_is_in_no_record_no_row_and_no_restored_cluster()
+    {
+        string key = ArchiveCommands.WriteKey(_folder.File("key"));
+        using var cluster = new TestCluster(nodes: 1, shards: 2, extra: ArchiveCommands.Settings(Target, key));
+        using var mirror = new TestMirror(server, cluster, "shop");
+        string moment;
+        await using (ApplicationProcesses application = await StartWithCustomersAsync(cluster))
+        {
+            mirror.Start();
+            cluster.WaitForArchive(DateTimeOffset.UtcNow);
+            moment = ArchiveCommands.Text(DateTimeOffset.UtcNow);
+            cluster.Succeed("backup", "--cluster", _folder.File("backup"));
+            ProcessResult doubtful = cluster.Run("grains", "erase", "shop", Ada, "--yes");
+            Assert.Contains($"may belong to {Billing}: letters/{Key}", doubtful.Errors, StringComparison.Ordinal);
+            Assert.Equal("1|1|1", CountRows(mirror));
+
+            string report = cluster.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
+
+            string[] kinds =
+            [
+                "state: 2",
+                "journal",
+                "transactional-state",
+                "index-entry",
+                "reminder",
+                "subscriptions: 2",
+                "event",
+                "dead-letter",
+            ];
+            Assert.All(kinds, kind => Assert.Contains(kind, report, StringComparison.Ordinal));
+            Eventually.Holds(
+                () => cluster.Run("scan", "shop/directory/").Output,
+                all => !all.Contains(Key, StringComparison.Ordinal),
+                TestMirror.Timeout
+            );
+            await AssertOnlyAdaIsGoneAsync(cluster);
+            Assert.Equal("0|0|0", CountRows(mirror));
+            Assert.Contains("no records", cluster.Succeed("grains", "erase", "shop", Ada, Billing, "--yes"), StringComparison.Ordinal);
+            await AssertLateWritesFailAsync(application.Client.GetGrain<ICustomerGrain>(Key));
+        }
+
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        Assert.Equal("", cluster.Run("archive", "history", $"shop/state/profile/{Ada}").Output);
+        Assert.Contains("Bob Street", cluster.Succeed("grains", "history", "shop", "customer/bob"), StringComparison.Ordinal);
+
+        // The late calls have activated her grain in silos that are killed now.
+        cluster.Succeed("delete", "--prefix", "shop/directory/", "--yes");
+        cluster.Succeed("restore", "prefix", "shop/", "--at", moment, "--exact", "--yes", "--force");
+        cluster.Succeed("restore", "prefix", "shop/", _folder.File("backup"), "--yes", "--force");
+        await AssertOnlyAdaIsGoneAsync(cluster);
+
+        using var copy = new TestCluster(nodes: 1);
+        copy.Succeed("restore", "1", "--copy", "--from", Target, "--key-file", key, "--at", moment);
+        copy.StartAll();
+        await AssertOnlyAdaIsGoneAsync(copy);
+
+        cluster[1].Kill();
+        cluster.Succeed("restore", "1", _folder.File("backup"));
+        cluster.StartAll();
+        await AssertOnlyAdaIsGoneAsync(cluster);
+        Assert.Equal("0|0|0", CountRows(mirror));
+    }
+
+    [Fact]
+    public async Task A_standby_that_is_promoted_to_an_earlier_moment_lacks_the_erased_customer()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.Set(1, "delay_minutes = 0", "delay_minutes = 60");
+        sites.East.StartAll();
+        Eventually.Holds(() => sites.East.Run("status").ExitCode, code => code == 0, ArchiveCommands.Deadline, sites.East.Logs);
+        await using ApplicationProcesses application = await StartWithCustomersAsync(sites.West);
+        string before = ArchiveCommands.Text(DateTimeOffset.UtcNow);
+        sites.West.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
+        sites.West.WaitForArchive(DateTimeOffset.UtcNow);
+
+        sites.East.Succeed("admin", "promote", "--yes", "--at", before);
+
+        await AssertOnlyAdaIsGoneAsync(sites.East);
+    }
+
+    [Fact]
+    public async Task The_files_of_an_idle_cluster_lose_the_bytes_within_the_stated_time()
+    {
+        using var cluster = new TestCluster(nodes: 3, shards: 2);
+        await using (await StartWithCustomersAsync(cluster))
+        {
+            await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+            await client.GetWatchTokenAsync(KeyRange.Prefix("shop/"));
+            await client.CompareAndSetAsync($"shop/state/profile/{Ada}", Expected.Absent, "");
+            cluster.Succeed("admin", "snapshot", "1");
+            cluster.Succeed("admin", "compact-log", "2", "1000");
+            Assert.Contains(FilesWithMarker(cluster), file => file.EndsWith(".wal", StringComparison.Ordinal));
+            Assert.Contains(FilesWithMarker(cluster), file => file.EndsWith(".blob", StringComparison.Ordinal));
+
+            cluster.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
+        }
+
+        await Eventually.HoldsAsync(
+            () => cluster.Nodes.All(node => cluster[node].Output.Contains("no longer have the bytes", StringComparison.Ordinal)),
+            TimeSpan.FromMinutes(30),
+            "all nodes have purged their files"
+        );
+        Assert.Empty(FilesWithMarker(cluster));
+        await AssertOnlyAdaIsGoneAsync(cluster);
+
+        // A snapshot is compressed, so its bytes would hide the marker.
+        string[] snapshots = Directory.GetFiles(cluster.Root, "snapshot-*.snap", SearchOption.AllDirectories);
+        using SnapshotFileReader snapshot = SnapshotFile.Open(new PhysicalDisk(), Assert.Single(snapshots));
+        SnapshotRecord[] records = [.. snapshot.Sections.SelectMany(section => snapshot.ReadRecords(section, default))];
+        Assert.NotEmpty(records);
+        Assert.DoesNotContain(records, found => HasMarker(found.Key.Span) || HasMarker(found.Record.Value.Span));
+    }
+
+    [Fact]
+    public async Task A_copy_for_tests_fires_no_reminder_and_delivers_no_event_until_it_is_resumed()
+    {
+        using var cluster = new TestCluster(nodes: 1, shards: 1);
+        await using (ApplicationProcesses production = await StartAsync(cluster))
+        {
+            await production.Client.GetGrain<ILedgerGrain>(1).RemindAsync();
+            cluster.Succeed("backup", "--cluster", _folder.File("backup"));
+        }
+
+        using var copy = new TestCluster(nodes: 1);
+        copy.Succeed("restore", "1", _folder.File("backup"), "--copy");
+        await using ApplicationProcesses application = await StartAsync(copy);
+        (ILedgerGrain copied, ILedgerGrain added) = (
+            application.Client.GetGrain<ILedgerGrain>(1),
+            application.Client.GetGrain<ILedgerGrain>(2)
+        );
+        IOrderGrain subscriber = application.Client.GetGrain<IOrderGrain>(1);
+        int fired = await copied.RemindersAsync();
+        await added.RemindAsync();
+        Assert.True(await application.Client.GetGrain<IClaimGrain>(1).TakeAsync("a", number: 1, stream: 1));
+
+        Assert.Contains("copy for tests", copy.Succeed("applications", "show", "shop"), StringComparison.Ordinal);
+
+        // An erasure takes several periods of the reminders, and lets the silo read them again.
+        copy.Succeed("grains", "erase", "shop", "customer/other", "--yes");
+        Assert.Equal(
+            (fired, 0, 1),
+            (await copied.RemindersAsync(), await added.RemindersAsync(), (await subscriber.MissingAsync(1)).Length)
+        );
+
+        copy.Succeed("applications", "resume", "shop", "--yes");
+        await Eventually.HoldsAsync(copied.RemindersAsync, count => count > fired, TestMirror.Timeout, "the reminder fires");
+        await Eventually.HoldsAsync(() => subscriber.MissingAsync(1), missing => missing is [], TestMirror.Timeout, "the event arrives");
+    }
+
+    private static bool HasMarker(ReadOnlySpan<byte> bytes) => bytes.IndexOf(Encoding.ASCII.GetBytes(Marker)) >= 0;
+
+    private static string[] FilesWithMarker(TestCluster cluster) =>
+        [
+            .. new DirectoryInfo(cluster.Root)
+                .GetFiles("*", SearchOption.AllDirectories)
+                .Where(file => file.Length > 0 && file.Name != DataDirectoryLock.FileName && HasMarker(File.ReadAllBytes(file.FullName)))
+                .Select(file => file.FullName),
+        ];
+
+    private static string CountRows(TestMirror mirror)
+    {
+        mirror.WaitUntilComplete("shop");
+        IEnumerable<string> counts = ((string[])["profile", "events", "billing"]).Select(table =>
+            $"(select count(*) from shop.{table} where grain_key like '{Marker}%')"
+        );
+        return mirror.Query($"select {string.Join(", ", counts)}");
+    }
+
+    private static async Task AssertLateWritesFailAsync(ICustomerGrain ada)
+    {
+        Assert.Equal("", await ada.RecallAsync());
+        foreach (string kind in (string[])["state", "event", "reminder"])
+        {
+            Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => ada.StoreAsync(kind, Marker));
+            Assert.Contains("is erased", $"{refusal}", StringComparison.Ordinal);
+        }
+    }
+
+    private static async Task AssertOnlyAdaIsGoneAsync(TestCluster cluster)
+    {
+        await using LatticeClient client = await cluster.ConnectToOnlyAsync(1, TestMirror.Timeout);
+        List<ScannedRecord> records = await client.ScanPrefixAsync("shop/").ToListAsync();
+        Assert.Empty(
+            records.Where(found => HasMarker(found.Key.Span) || HasMarker(found.Record.Value.Span)).Select(found => found.KeyText)
+        );
+        Assert.Contains(records, found => found.KeyText == "shop/state/profile/customer/bob");
+        Assert.Contains(
+            "bob",
+            records.Single(found => found.KeyText == "shop/state/PubSubRendezvousGrain/pubsubrendezvous/orders/news/all").Record.Text,
+            StringComparison.Ordinal
+        );
+    }
+
+    private static async Task<ApplicationProcesses> StartAsync(TestCluster cluster)
+    {
+        cluster.Nodes.Where(node => !cluster.IsRunning(node)).ToList().ForEach(node => cluster.Start(node));
+        cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
+        var application = new ApplicationProcesses(cluster.ClientOptions());
+        await application.StartAsync();
+        return application;
+    }
+
+    private static async Task<ApplicationProcesses> StartWithCustomersAsync(TestCluster cluster)
+    {
+        ApplicationProcesses application = await StartAsync(cluster);
+        await RegisterAsync("bob", "Bob Street");
+        await RegisterAsync(Key, $"{Marker} Street");
+
+        // A delivery would take minutes to fail for good.
+        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        ScannedRecord letter = await client.ScanPrefixAsync("shop/streams/").FirstAsync(found => HasMarker(found.Record.Value.Span));
+        var queue = new StreamQueue("shop", TestApplication.TestApplication.Streams, 0);
+        byte[] dead = queue.DeadLetterOf(token: 1, isUnreadable: false);
+        await client.PutAsync(dead, letter.Record.Value);
+        await client.PutAsync(queue.ErrorOf(dead), new DeliveryError(DateTimeOffset.UtcNow, $"letters/{Key}", Ada, "").Encode());
+        return application;
+
+        // The first calls of a silo may time out.
+        Task RegisterAsync(string key, string address) =>
+            Eventually.HoldsAsync(
+                () => Record.ExceptionAsync(() => application.Client.GetGrain<ICustomerGrain>(key).RegisterAsync(address)),
+                failure => failure is null,
+                TestMirror.Timeout,
+                "the registration"
+            );
+    }
+}
