@@ -128,7 +128,6 @@ internal sealed class DiskPurge(StorageParts storage, NodeCoreOptions options, I
 
         storage.Scrub.Hurry();
         storage.Engine.Rewrite(cancellation);
-        cancellation.ThrowIfCancellationRequested();
         _pause = (time.GetTimestamp(), new TimeSpan(Math.Min(PausePerDuration * time.GetElapsedTime(began).Ticks, LongestPause.Ticks)));
         return true;
     }

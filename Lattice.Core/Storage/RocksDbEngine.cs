@@ -152,12 +152,10 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
 
         AdaptBlobCutoff();
 
-        // RocksDB frees the deleted rows that it keeps for a snapshot only if there is a later write. No row has this key.
+        // RocksDB frees the deleted rows that it keeps for a snapshot only if there is a later write.
         if (((IEngineStatistics)this).GetStatistic("rocksdb.num-snapshots") > 0)
         {
-            using StateBatch later = CreateBatch();
-            later.Delete([byte.MaxValue]);
-            Write(later);
+            WriteNothing();
         }
     }
 
@@ -179,8 +177,23 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         new RocksDbCompaction(this, _db, from, to).Run(spareBytes, cancellation);
 
     /// <inheritdoc/>
-    public void Rewrite(CancellationToken cancellation) =>
+    public void Rewrite(CancellationToken cancellation)
+    {
         new RocksDbCompaction(this, _db, from: [0], to: [byte.MaxValue, byte.MaxValue]).Rewrite(cancellation);
+        cancellation.ThrowIfCancellationRequested();
+
+        // The manifest has the first and the last key of each former file. With these limits, the next flush begins a new one.
+        LimitManifest(bytes: 1, growthPercent: 0);
+        try
+        {
+            WriteNothing();
+            Flush();
+        }
+        finally
+        {
+            LimitManifest(RocksDbOptions.ManifestBytes, growthPercent: 500);
+        }
+    }
 
     /// <inheritdoc/>
     public void AdaptToFreeSpace(long freeBytes)
@@ -257,6 +270,28 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
                 _cache.Dispose();
                 _handle.Dispose();
             }
+    }
+
+    /// <summary>No row has this key.</summary>
+    private void WriteNothing()
+    {
+        using StateBatch batch = CreateBatch();
+        batch.Delete([byte.MaxValue]);
+        Write(batch);
+    }
+
+    private void LimitManifest(int bytes, int growthPercent)
+    {
+        try
+        {
+            string[] values = [bytes.ToString(CultureInfo.InvariantCulture), growthPercent.ToString(CultureInfo.InvariantCulture)];
+            RocksDbLibrary.SetDatabaseOptions(_db, 2, ["max_manifest_file_size", "max_manifest_space_amp_pct"], values, out byte* error);
+            RocksDbLibrary.Check(error);
+        }
+        catch (RocksDbException e)
+        {
+            throw Translate("The state cannot be written", e);
+        }
     }
 
     private void AdaptBlobCutoff()

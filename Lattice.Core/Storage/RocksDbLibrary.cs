@@ -74,6 +74,9 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_set_options", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void SetOptions(nint db, int count, string[] keys, string[] values, out byte* error);
 
+    [LibraryImport(Name, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void SetDatabaseOptions(nint db, int count, string[] keys, string[] values, out byte* error);
+
     [LibraryImport(Name, EntryPoint = "rocksdb_property_value", StringMarshalling = StringMarshalling.Utf8)]
     public static partial byte* Property(nint db, string name);
 

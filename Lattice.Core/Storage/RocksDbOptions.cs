@@ -38,6 +38,9 @@ public sealed record RocksDbOptions
 
     internal const double SmallestBlobCutoff = 0.05;
 
+    /// <summary>Size from which RocksDB begins a new manifest.</summary>
+    internal const int ManifestBytes = 4 << 20;
+
     /// <summary>
     /// A file with this share of deletions is compacted at once. Otherwise deleted records would keep their space, and count in the size of
     /// their group, until further writes cause a compaction. Short-lived records can reach the share too, and cause more compaction.
@@ -128,7 +131,7 @@ public sealed record RocksDbOptions
             avoid_flush_during_shutdown=true;
             skip_stats_update_on_db_open=true;
             stats_dump_period_sec=0;
-            max_manifest_file_size={4 << 20};
+            max_manifest_file_size={ManifestBytes};
             info_log_level=ERROR_LEVEL;
             keep_log_file_num=2;
             max_log_file_size={1 << 20};

@@ -64,39 +64,31 @@ internal sealed class StandbyScrub
             _hasErasure && bytesPerSecond > 0 && !(_purgedAt is { } at && _devices.Time.GetElapsedTime(at) < TimeSpan.FromDays(1));
         (_isHurried, _purgedAt) = (false, purges ? _devices.Time.GetTimestamp() : _purgedAt);
         var check = new RowCheck(_state);
-        FollowedState state = _state;
-        return Task.Run(RunAndPurge, CancellationToken.None);
-
-        string? RunAndPurge()
-        {
-            string? failure = Run(check, bytesPerSecond, stop);
-            if (purges)
-            {
-                state.Purge(stop);
-            }
-
-            return failure;
-        }
+        FollowedState? purged = purges ? _state : null;
+        return Task.Run(() => Run(check, bytesPerSecond, purged, stop), CancellationToken.None);
     }
 
     /// <summary>Returns why the round has to be repeated; null if it has passed.</summary>
-    private string? Run(RowCheck check, long bytesPerSecond, CancellationToken stop)
+    private string? Run(RowCheck check, long bytesPerSecond, FollowedState? purged, CancellationToken stop)
     {
-        using (check)
+        try
         {
-            try
+            // A purge waits until no check sees the deleted rows.
+            using (check)
             {
                 check.Run(bytesPerSecond, _devices.Time, stop);
-                return null;
             }
-            catch (IOException e)
-            {
-                return e.Message;
-            }
-            catch (Exception e) when (e is StateDivergenceException or StateEngineException)
-            {
-                throw new DamagedRowsException(e);
-            }
+
+            purged?.Purge(stop);
+            return null;
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
+        catch (Exception e) when (e is StateDivergenceException or StateEngineException)
+        {
+            throw new DamagedRowsException(e);
         }
     }
 }

@@ -33,7 +33,13 @@ internal static class NewCommand
             DefaultValueFactory = _ => string.Join(',', Loads.Select(load => load.Id)),
         };
         loads.AcceptWords(Loads.Select(load => load.Id));
-        var command = new Command("new", "Compares the first writes of new clusters of Lattice and etcd.") { rounds, loads, secured, binary };
+        var command = new Command("new", "Compares the first writes of new clusters of Lattice and etcd.")
+        {
+            rounds,
+            loads,
+            secured,
+            binary,
+        };
         command.SetAction(
             async (parsed, cancellation) =>
             {

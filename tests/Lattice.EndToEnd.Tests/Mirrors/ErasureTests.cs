@@ -33,8 +33,9 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         using var cluster = new TestCluster(nodes: 1, shards: 2, extra: ArchiveCommands.Settings(Target, key));
         using var mirror = new TestMirror(server, cluster, "shop");
         string moment;
-        await using (ApplicationProcesses application = await StartWithCustomersAsync(cluster))
+        await using (ApplicationProcesses application = await StartAsync(cluster))
         {
+            await AddCustomersAsync(cluster, application);
             mirror.Start();
             cluster.WaitForArchive(DateTimeOffset.UtcNow);
             moment = ArchiveCommands.Text(DateTimeOffset.UtcNow);
@@ -97,7 +98,8 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         sites.East.Set(1, "delay_minutes = 0", "delay_minutes = 60");
         sites.East.StartAll();
         Eventually.Holds(() => sites.East.Run("status").ExitCode, code => code == 0, ArchiveCommands.Deadline, sites.East.Logs);
-        await using ApplicationProcesses application = await StartWithCustomersAsync(sites.West);
+        await using ApplicationProcesses application = await StartAsync(sites.West);
+        await AddCustomersAsync(sites.West, application);
         string before = ArchiveCommands.Text(DateTimeOffset.UtcNow);
         sites.West.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
         sites.West.WaitForArchive(DateTimeOffset.UtcNow);
@@ -111,8 +113,9 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
     public async Task The_files_of_an_idle_cluster_lose_the_bytes_within_the_stated_time()
     {
         using var cluster = new TestCluster(nodes: 3, shards: 2);
-        await using (await StartWithCustomersAsync(cluster))
+        await using (ApplicationProcesses application = await StartAsync(cluster))
         {
+            await AddCustomersAsync(cluster, application);
             await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
             await client.GetWatchTokenAsync(KeyRange.Prefix("shop/"));
             await client.CompareAndSetAsync($"shop/state/profile/{Ada}", Expected.Absent, "");
@@ -229,9 +232,8 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         return application;
     }
 
-    private static async Task<ApplicationProcesses> StartWithCustomersAsync(TestCluster cluster)
+    private static async Task AddCustomersAsync(TestCluster cluster, ApplicationProcesses application)
     {
-        ApplicationProcesses application = await StartAsync(cluster);
         await RegisterAsync("bob", "Bob Street");
         await RegisterAsync(Key, $"{Marker} Street");
 
@@ -242,7 +244,6 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         byte[] dead = queue.DeadLetterOf(token: 1, isUnreadable: false);
         await client.PutAsync(dead, letter.Record.Value);
         await client.PutAsync(queue.ErrorOf(dead), new DeliveryError(DateTimeOffset.UtcNow, $"letters/{Key}", Ada, "").Encode());
-        return application;
 
         // The first calls of a silo may time out.
         Task RegisterAsync(string key, string address) =>
