@@ -10,9 +10,8 @@ internal sealed record Chunk(KeyRange Range, IReadOnlyList<ScannedRecord> Record
 /// Reads a source in chunks. Their ranges leave no key out, so that a comparison also finds rows that no record explains. It does not read
 /// ahead: a chunk has to be newer than the changes that were applied before the call.
 /// </summary>
-internal sealed class ChunkScan(ILatticeClient client, IMirrorSource source)
+internal sealed class ChunkScan(ILatticeClient client, IMirrorSource source, int maxRecords)
 {
-    private const int MaxRecords = 5000;
     private const int MaxBytes = 4 << 20;
 
     private int _range;
@@ -27,7 +26,7 @@ internal sealed class ChunkScan(ILatticeClient client, IMirrorSource source)
         RecordPage page = await RangeExtensions.ReadPageAsync(
             client,
             range,
-            MaxRecords,
+            maxRecords,
             MaxBytes,
             keysOnly: false,
             _continuation,

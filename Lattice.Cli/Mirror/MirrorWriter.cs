@@ -20,6 +20,10 @@ internal sealed class MirrorWriter(
 {
     // A verification that no command waits for takes a tenth of the time.
     private const int PausePerStep = 9;
+    private const int RecordsPerCopyStep = 5000;
+
+    // The changes wait during a step.
+    private const int RecordsPerVerificationStep = 1000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IdleStatusInterval = TimeSpan.FromSeconds(1);
@@ -118,7 +122,7 @@ internal sealed class MirrorWriter(
         await using NpgsqlTransaction transaction = await database.BeginAsync();
         ChangedRows written = default;
         long began = 0;
-        for (var scan = new ChunkScan(client, source); !scan.HasEnded; log.NoteCopying())
+        for (var scan = new ChunkScan(client, source, RecordsPerCopyStep); !scan.HasEnded; log.NoteCopying())
         {
             (Chunk chunk, byte[][] newer) = await ReadNextAsync(scan, ApplyChangesAsync);
             written += await Rows.CompareAsync(chunk, newer, trustsRevisions: true);
@@ -150,7 +154,7 @@ internal sealed class MirrorWriter(
         DateTime last = _verification?.Began ?? _status.VerifiedAt ?? DateTime.MinValue;
         if (_status.RequestedAt > last || (_verification is null && (_status.Now - last).Duration() > VerificationInterval))
         {
-            _verification = new Verification(new ChunkScan(client, source), _status.Now);
+            _verification = new Verification(new ChunkScan(client, source, RecordsPerVerificationStep), _status.Now);
         }
 
         return _verification?.NextStep <= Stopwatch.GetTimestamp() ? _verification : null;

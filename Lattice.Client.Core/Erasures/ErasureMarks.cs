@@ -24,6 +24,8 @@ internal sealed class ErasureMarks(ILatticeClient client, string service)
     /// <summary>Longer than the 30 minutes after which Orleans' agents forget the subscribers of an idle stream.</summary>
     public static readonly TimeSpan ClosedTime = TimeSpan.FromHours(1);
 
+    private static readonly TimeSpan LongestWaitForNode = TimeSpan.FromDays(7);
+
     private readonly byte[] _closed = [.. RecordKey.Prefix(service), .. Encoding.ASCII.GetBytes($"{Folders.Erasures}/closed/")];
     private readonly byte[] _done = [.. RecordKey.Prefix(service), .. Encoding.ASCII.GetBytes($"{Folders.Erasures}/done/")];
 
@@ -53,14 +55,22 @@ internal sealed class ErasureMarks(ILatticeClient client, string service)
         client.ExecuteAsync(new Command([Condition.HasValue(Key(_closed, hash), Encode(0))], [Operation.Delete(Key(_closed, hash))]));
 
     /// <summary>The mark stays until a node has looked for late writes. So that node never meets the data of a new customer.</summary>
-    public Task NoteDeletedAsync(Erasure erasure, CancellationToken cancellation) =>
-        client.PutAsync(Key(_closed, erasure.Hash), Encode(erasure.AtMs), cancellation: cancellation);
+    public async Task NoteDeletedAsync(Erasure erasure, CancellationToken cancellation)
+    {
+        (byte[] closed, byte[] value) = (Key(_closed, erasure.Hash), Encode(erasure.AtMs));
+        await client.PutAsync(closed, value, LongestWaitForNode, cancellation).ConfigureAwait(false);
 
+        // During a long search, the node may have been faster.
+        var end = new Command([Condition.HasValue(Key(_done, erasure.Hash), value)], [Operation.Put(closed, value, ClosedTime)]);
+        await client.ExecuteAsync(end, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>After a restore of an earlier moment, the grain is not closed again.</summary>
     public async Task NoteDoneAsync(Erasure erasure, CancellationToken cancellation)
     {
-        byte[] closed = Key(_closed, erasure.Hash);
-        (Operation done, byte[] value) = (Operation.Put(Key(_done, erasure.Hash), Encode(erasure.AtMs)), Encode(erasure.AtMs));
-        var end = new Command([Condition.HasValue(closed, value)], [done, Operation.Put(closed, value, ClosedTime)]);
+        (byte[] closed, byte[] value) = (Key(_closed, erasure.Hash), Encode(erasure.AtMs));
+        Operation done = Operation.Put(Key(_done, erasure.Hash), value);
+        var end = new Command([Condition.Exists(closed)], [done, Operation.Put(closed, value, ClosedTime)]);
         if ((await client.ExecuteAsync(end, cancellation).ConfigureAwait(false)).Status != CommandStatus.Done)
         {
             await client.ExecuteAsync(new Command([], [done]), cancellation).ConfigureAwait(false);

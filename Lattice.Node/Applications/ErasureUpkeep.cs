@@ -37,7 +37,7 @@ internal sealed partial class ErasureUpkeep(
     private readonly TimeProvider _time = background;
     private volatile Checked? _checked;
     private Withdrawal[] _completed = [];
-    private long? _waitingSince;
+    private (Withdrawal[] Erasures, long Since)? _waiting;
     private long? _failingSince;
     private TimeSpan _pause = ShortestPause;
     private string? _purge;
@@ -67,9 +67,9 @@ internal sealed partial class ErasureUpkeep(
                 await ForEachApplicationAsync(all, RemoveRestoredAsync, stopping);
                 (_checked, _completed, _failingSince) = (data, [], null);
             }
-            else if (all.Length > 0 && all != _completed && IsDue())
+            else if (all.Length > 0 && all != _completed && TakeIfDue(all) is { } due)
             {
-                await CompleteAsync(all, stopping);
+                await CompleteAsync(due, stopping);
             }
         }
         catch (LatticeException e)
@@ -100,11 +100,17 @@ internal sealed partial class ErasureUpkeep(
         Array.FindAll(erasures, erasure => !marks[erasure.Hash].Any(atMs => atMs >= erasure.AtMs));
 
     /// <summary>The other nodes wait longer, so that they usually find the work of the leader done.</summary>
-    private bool IsDue()
+    private Withdrawal[]? TakeIfDue(Withdrawal[] all)
     {
-        _waitingSince ??= _time.GetTimestamp();
+        (Withdrawal[] erasures, long since) = _waiting ??= (all, _time.GetTimestamp());
         bool leads = host.LeaderOf(SystemCatalog.Group) == node.Node;
-        return _time.GetElapsedTime(_waitingSince.Value) >= (leads ? _pause : 1.5 * _pause);
+        if (_time.GetElapsedTime(since) < (leads ? _pause : 1.5 * _pause))
+        {
+            return null;
+        }
+
+        _waiting = null;
+        return erasures;
     }
 
     /// <summary>The node's own replicas usually have all marks, so that a restart needs no majority.</summary>
@@ -123,7 +129,6 @@ internal sealed partial class ErasureUpkeep(
     private async Task CompleteAsync(Withdrawal[] all, CancellationToken stopping)
     {
         long began = _time.GetTimestamp();
-        _waitingSince = null;
         await ForEachApplicationAsync(all, RemoveLateAsync, stopping);
         _pause = new TimeSpan(Math.Clamp(PausePerDuration * _time.GetElapsedTime(began).Ticks, ShortestPause.Ticks, LongestPause.Ticks));
 

@@ -14,6 +14,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     BackupCommand.Create(),
     ArchiveCommand.Create(),
     StandbyCommand.Create(),
+    MirrorCommand.Create(),
     GrantsCommand.Create(),
     GrainsCommand.Create(),
     SerializerCommand.Create(),

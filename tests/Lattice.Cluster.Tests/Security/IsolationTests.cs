@@ -3,6 +3,8 @@ using System.Reflection;
 using System.Text;
 using System.Text.Json.Nodes;
 using Lattice.Client;
+using Lattice.Client.Core.Erasures;
+using Lattice.Client.Core.Recipes;
 using Lattice.Cluster.Tests.Harness;
 using Lattice.Cluster.Tests.HttpApi;
 using Lattice.Grains;
@@ -254,6 +256,16 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
 
         // The tests above have rows for three of them. The greeting and the topology have only addresses and slots.
         Assert.Equal(6, Enum.GetValues<RequestKind>().Length);
+    }
+
+    [Fact]
+    public async Task A_token_erases_only_the_grains_of_its_application()
+    {
+        await using LatticeClient shop = await applications.Cluster.ConnectAsync(applications.Shop);
+        string[] hashes = [ErasedData.OfGrain("bank", "account/1")];
+
+        Assert.NotNull((await IErasingClient.WithdrawAsync(shop, new EraseArguments("bank", hashes))).Refusal);
+        Assert.Null((await IErasingClient.WithdrawAsync(shop, new EraseArguments("shop", hashes))).Refusal);
     }
 
     [Fact]

@@ -44,6 +44,21 @@ public sealed class WithdrawalTests
     }
 
     [Fact]
+    public void Erasures_push_no_revoked_token_out_of_the_list()
+    {
+        Withdrawal revoked = Of(Withdrawal.RevokedToken, "bank", Now);
+        IEnumerable<Withdrawal> erasures = Enumerable.Range(1, 10_000).Select(i => Of(Withdrawal.Erased, $"{i}", Now.AddSeconds(i)));
+
+        WithdrawalList list = ListOf([
+            revoked,
+            .. erasures.Select(erasure => erasure with { Service = "shop", Revision = 1_900_000_000_000 }),
+        ]);
+
+        Assert.Equal(revoked, list.Find(Withdrawal.RevokedToken, revoked.Hash));
+        Assert.InRange(list.Erasures.Length, 6_000, 9_999);
+    }
+
+    [Fact]
     public void Narrowed_rights_apply_until_the_tokens_contain_the_change()
     {
         TokenRecord wide = Token("shop") with { Certificate = "shop" };
