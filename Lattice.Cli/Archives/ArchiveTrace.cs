@@ -67,7 +67,9 @@ internal sealed class ArchiveTrace(Shell shell)
 
         bool IsErased(ulong timeMs, Effect effect)
         {
-            ReadOnlyMemory<byte> value = (effect.After.Exists ? effect.After : effect.Before).Value;
+            // A delete reads only the beginning of a large value.
+            StateRecord record = effect.After.Exists ? effect.After : effect.Before;
+            ReadOnlyMemory<byte> value = record.IsWhole ? record.Value : default;
             return erasures.After(timeMs).RestOf(effect.Key.Span, value)?.Length != value.Length;
         }
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json;
 using Lattice.Cli.Operations;
 using Lattice.Client.Core.Applications;
@@ -22,6 +23,12 @@ internal sealed class EraseCommand(Shell shell)
         HelpName = "NAMESPACE/KEY",
     };
     private readonly Option<bool> _keepStreams = new("--keep-streams") { Description = "Erase no stream" };
+    private readonly Option<string?> _numbers = new("--numbers")
+    {
+        Description = "A key of digits is a 'decimal' integer as in your code, or 'listed' as 'grains list' prints it",
+        HelpName = "FORM",
+    };
+    private readonly Option<bool> _allowsEmpty = new("--allow-empty") { Description = "Accept a grain that has no data in the cluster" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only print what would be removed" };
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask for confirmation" };
 
@@ -30,7 +37,7 @@ internal sealed class EraseCommand(Shell shell)
             shell,
             "erase",
             "Removes all data of grains and their streams for good, and prints the number of records. No restore brings it back.",
-            [_service, _grains, _streams, _keepStreams, _dryRun, _yes],
+            [_service, _grains, _streams, _keepStreams, _numbers.AcceptOnlyFromAmong("decimal", "listed"), _allowsEmpty, _dryRun, _yes],
             RunAsync,
             DataOptions.Json
         );
@@ -38,9 +45,49 @@ internal sealed class EraseCommand(Shell shell)
     private static string Describe(Dictionary<string, long> records) =>
         records.Count == 0 ? "no records" : string.Join(", ", records.Select(kind => $"{kind.Key}: {kind.Value}"));
 
+    /// <summary>Orleans stores the integer key 597 as 255. A mistake here would erase another customer.</summary>
+    private static string AsListed(string id, string? numbers)
+    {
+        if (
+            numbers == "listed"
+            || id.Split('/', 2) is not [var type, var key]
+            || !long.TryParse(key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+        )
+        {
+            return id;
+        }
+
+        string listed = string.Create(CultureInfo.InvariantCulture, $"{type}/{number:X}");
+        return numbers == "decimal" || listed == id
+            ? listed
+            : throw new ArgumentException(
+                $"Orleans stores an integer key in hexadecimal digits, so the number {key} is {listed}. If you mean that number, add "
+                    + "'--numbers decimal'. If the key is a text, or is from 'grains list' or a mirror, add '--numbers listed'. "
+                    + "Nothing was erased."
+            );
+    }
+
+    /// <summary>A misspelled id would otherwise be reported as erased.</summary>
+    private async Task RequireDataAsync(DataInvocation call, ErasurePlan plan, CancellationToken cancellation)
+    {
+        var marks = new ErasureMarks(call.Client, plan.Service);
+        foreach (string grain in call.Parsed.GetValue(_allowsEmpty) ? [] : plan.Grains.Except(plan.GrainsWithData))
+        {
+            if (!await marks.ExistsAsync(ErasedData.OfGrain(plan.Service, grain), cancellation))
+            {
+                throw new CommandFailedException(
+                    ExitCodes.Negative,
+                    $"The grain '{Line(grain)}' has no data. Nothing was erased. Give the id as 'lattice grains list' prints it: a Guid "
+                        + "has no hyphens, and case matters. If the id is right, add --allow-empty, which also keeps it out of restores."
+                );
+            }
+        }
+    }
+
     private async Task<int> RunAsync(DataInvocation call, CancellationToken cancellation)
     {
         ErasurePlan plan = await PlanAsync(call, cancellation);
+        await RequireDataAsync(call, plan, cancellation);
         Dictionary<string, long> records = GrainErasure.Describe(plan.Found);
         bool isDry = call.Parsed.GetValue(_dryRun);
         if (plan.Namesakes is [_, ..])
@@ -84,7 +131,7 @@ internal sealed class EraseCommand(Shell shell)
             return await ErasurePlan.MakeAsync(
                 call.Client,
                 service,
-                [.. call.Parsed.GetRequiredValue(_grains).Distinct()],
+                [.. call.Parsed.GetRequiredValue(_grains).Select(id => AsListed(id, call.Parsed.GetValue(_numbers))).Distinct()],
                 streams,
                 cancellation
             );

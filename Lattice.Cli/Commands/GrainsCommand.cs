@@ -155,7 +155,7 @@ internal static class GrainsCommand
         }
 
         await call.PrintAsync(state, cancellation);
-        if (call.Shell.IsErrorTerminal && reader.Group.Folder == Folders.States)
+        if (reader.Group.Folder == Folders.States)
         {
             call.Shell.Error.WriteLine($"revision {record.Revision}");
         }

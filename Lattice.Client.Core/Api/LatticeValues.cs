@@ -46,15 +46,15 @@ public sealed class LatticeValues<T>(
 )
 {
     private const int MaxAttempts = 1000;
-    private const string NeedsReflection = "Pass a JsonTypeInfo from a source-generated context.";
 
     private readonly ILatticeClient _client = client.WithPrefix(prefix);
     private readonly ExpiryKeeper _expiry = ExpiryKeeper.Of(client);
+    private readonly bool _isJson;
 
-    /// <summary>Stores JSON with the default options, by reflection.</summary>
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    /// <summary>Stores public properties and fields as JSON, by reflection. Names are read in any case.</summary>
+    [RequiresUnreferencedCode(JsonValues.NeedsReflection), RequiresDynamicCode(JsonValues.NeedsReflection)]
     public LatticeValues(ILatticeClient client, string prefix)
-        : this(client, prefix, JsonSerializerOptions.Default.GetTypeInfo<T>()) { }
+        : this(client, prefix, JsonValues.ByReflection.GetTypeInfo<T>()) { }
 
     /// <summary>Stores JSON with a given serializer, usually from a source-generated context.</summary>
     public LatticeValues(ILatticeClient client, string prefix, JsonTypeInfo<T> json)
@@ -63,7 +63,7 @@ public sealed class LatticeValues<T>(
             prefix,
             value => JsonSerializer.SerializeToUtf8Bytes(value, json),
             bytes => JsonSerializer.Deserialize(bytes.Span, json)!
-        ) { }
+        ) => _isJson = true;
 
     /// <summary>Reads a record. Returns null if it does not exist.</summary>
     public async Task<LatticeValue<T>?> GetAsync(string key, CancellationToken cancellation = default) =>
@@ -89,7 +89,7 @@ public sealed class LatticeValues<T>(
         CancellationToken cancellation = default
     ) => _client.CompareAndSetAsync(key, expected, serialize(value), timeToLive, cancellation);
 
-    /// <summary>Replaces a value atomically, and returns the new one.</summary>
+    /// <summary>Replaces a value atomically, and returns the new one. Stored members of JSON that the type lacks are kept.</summary>
     /// <param name="key">The key.</param>
     /// <param name="update">Gets the value, or the type's default if there is none. Runs again after a concurrent write.</param>
     /// <param name="timeToLive">
@@ -100,12 +100,15 @@ public sealed class LatticeValues<T>(
     /// <exception cref="LatticeOverloadedException">Other writers were first in 1,000 attempts.</exception>
     public async Task<T> UpdateAsync(string key, Func<T?, T> update, TimeSpan? timeToLive = null, CancellationToken cancellation = default)
     {
-        LatticeValue<T>? present = await GetAsync(key, cancellation).ConfigureAwait(false);
+        LatticeRecord? present = await _client.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            T value = update(present is null ? default : present.Value);
+            // The function may change the object that it gets.
+            T? before = Decode(key, present) is { } found ? found.Value : default;
+            byte[]? known = _isJson && present is not null ? serialize(before!) : null;
+            T value = update(before);
             Expected expected = present is null ? Expected.Absent : Expected.Revision(present.Revision);
-            byte[] bytes = serialize(value);
+            byte[] bytes = known is null ? serialize(value) : JsonValues.KeepUnknownMembers(present!.Value.Span, known, serialize(value));
             TimeSpan? lifetime =
                 timeToLive is null && present?.ExpiresAt is { } expiry
                     ? await _expiry.TimeUntilAsync(expiry, cancellation).ConfigureAwait(false)
@@ -118,7 +121,7 @@ public sealed class LatticeValues<T>(
                 return value;
             }
 
-            present = Decode(key, result.Present);
+            present = result.Present;
         }
 
         throw new LatticeOverloadedException($"'{prefix}{key}' changed during all {MaxAttempts} attempts. Nothing was done. Use a lock.");

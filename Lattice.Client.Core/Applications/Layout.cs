@@ -23,14 +23,14 @@ internal sealed record Layout(
 )
 {
     public const string PauseNotice =
-        "This cluster is a copy for tests, so the application fires no reminders or jobs, and delivers no events. "
+        "This cluster is a copy for tests, so the application fires no reminders or copied jobs, and delivers no events. "
         + "'lattice applications resume' ends that";
 
     public static Layout None { get; } = new(RecordFormat.Current, Version: 0, Owner: null, [], [], new Dictionary<string, StreamLayout>());
 
     public string Record { get; } = RecordTag.Layout.Name;
 
-    /// <summary>Set in a copy for tests. Its silos fire no reminders or jobs, and deliver no events.</summary>
+    /// <summary>Set in a copy for tests. Its silos fire no reminders or copied jobs, and deliver no events.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
 

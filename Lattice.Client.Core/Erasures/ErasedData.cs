@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 
@@ -50,30 +48,9 @@ internal sealed class ErasedData(IEnumerable<string> hashes)
         return
             isWholeState
             && StateParts.TryJoin(new LatticeRecord(value, Revision: 0, ExpiresAt: null), []) is { } state
-            && WithoutSubscribers(owner!.Service, state) is { } rest
+            && new SubscriberList(state).Remove(this, owner!.Service) is { } rest
             ? StateValue.Of(rest, parts: 0, StateValue.IdOf(value) ?? StateValue.NewId(), isCompressed: false)
             : value;
-    }
-
-    /// <summary>Returns the subscriptions of a stream without those of erased grains; null if it has none of them.</summary>
-    public byte[]? WithoutSubscribers(string service, ReadOnlyMemory<byte> state)
-    {
-        try
-        {
-            JsonNode? root = JsonNode.Parse(state.Span, new JsonNodeOptions { PropertyNameCaseInsensitive = true });
-            JsonNode? consumers = root?["Consumers"];
-            JsonArray? subscriptions = (consumers is JsonObject ? consumers["$values"] : consumers)?.AsArray();
-            return subscriptions?.RemoveAll(next => ContainsGrain(service, GrainIn(next?["Consumer"]))) > 0
-                ? Encoding.UTF8.GetBytes(root!.ToJsonString())
-                : null;
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            // Only a silo can read what the application's serializer has written in version 0.5.0.
-            return null;
-        }
-
-        static string GrainIn(JsonNode? id) => id is JsonObject ? $"{id["Type"]}/{id["Key"]}" : $"{id}";
     }
 
     private static string Hash(string service, string kind, string name) =>

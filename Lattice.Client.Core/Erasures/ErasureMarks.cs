@@ -47,8 +47,12 @@ internal sealed class ErasureMarks(ILatticeClient client, string service)
         await client.GetAsync(Key(_closed, hash), cancellation: cancellation).ConfigureAwait(false) is { Text: not "0" }
         || await client.GetAsync(Key(_done, hash), cancellation: cancellation).ConfigureAwait(false) is not null;
 
+    /// <summary>The mark expires soon, in case the process is killed before it has told the nodes.</summary>
     public Task CloseAsync(string hash, CancellationToken cancellation) =>
-        client.CompareAndSetAsync(Key(_closed, hash), Expected.Absent, Encode(0), ClosedTime, cancellation);
+        client.CompareAndSetAsync(Key(_closed, hash), Expected.Absent, Encode(0), TimeSpan.FromMinutes(1), cancellation);
+
+    public Task KeepClosedAsync(string hash, CancellationToken cancellation) =>
+        client.PutAsync(Key(_closed, hash), Encode(0), ClosedTime, cancellation);
 
     /// <summary>Takes <see cref="CloseAsync"/> back, unless an erasure has followed.</summary>
     public Task ReopenAsync(string hash) =>

@@ -19,6 +19,9 @@ internal sealed record ErasurePlan(string Service, string[] Grains, ErasedData E
     /// <summary>The number of the records of each kind. A subscription to a stream that stays counts as one.</summary>
     public Dictionary<OwnedKind, long> Found { get; } = [];
 
+    /// <summary>The grains that have a record or a subscription.</summary>
+    public HashSet<string> GrainsWithData { get; } = [];
+
     /// <summary>The erased streams that have records.</summary>
     public SortedSet<string> Streams { get; } = new(StringComparer.Ordinal);
 
@@ -54,7 +57,7 @@ internal sealed record ErasurePlan(string Service, string[] Grains, ErasedData E
             select same.RangeOf(KeyOf(grain));
         var erased = new ErasedData(grains.Select(grain => ErasedData.OfGrain(service, grain)).Concat(ofStreams));
         var plan = new ErasurePlan(service, grains, erased, [.. ranges], namesakes);
-        await plan.SurveyAsync(client, streams is null ? shared : [], cancellation).ConfigureAwait(false);
+        await plan.SurveyAsync(client, streams is null ? shared : null, cancellation).ConfigureAwait(false);
         return plan;
     }
 
@@ -106,33 +109,42 @@ internal sealed record ErasurePlan(string Service, string[] Grains, ErasedData E
         return [.. others.Where((_, place) => records[place] is not null).Select(other => other.Grain).Distinct()];
     }
 
-    private async Task SurveyAsync(ILatticeClient client, string[] sharedKeys, CancellationToken cancellation)
+    /// <summary>Without <paramref name="sharedKeys"/>, the caller has named the streams, and none is doubtful.</summary>
+    private async Task SurveyAsync(ILatticeClient client, string[]? sharedKeys, CancellationToken cancellation)
     {
         var doubtful = new SortedSet<string>(StringComparer.Ordinal);
-        IEnumerable<string> ofDoubtful = sharedKeys.SelectMany(StreamKeysOf).Select(key => ErasedData.OfStreamKey(Service, key));
+        var others = new SortedSet<string>(Namesakes, StringComparer.Ordinal);
+        IEnumerable<string> ofDoubtful = (sharedKeys ?? []).SelectMany(StreamKeysOf).Select(key => ErasedData.OfStreamKey(Service, key));
         var sweep = new ErasureSweep(client, Service, new ErasedData(Erased.Hashes.Concat(ofDoubtful)), Ranges);
         await foreach (ErasedRecord found in sweep.FindAsync(cancellation).ConfigureAwait(false))
         {
-            OwnedKind kind = found.Owner.Kind;
-            Found[kind] = Found.GetValueOrDefault(kind) + 1;
-            if (kind == OwnedKind.Subscriptions)
-            {
-                Subscriptions.Add(found);
-            }
-
+            Note(found);
             if (found is { IsShared: false, Owner: { Stream: { } stream, Kind: not OwnedKind.DeliveryError } })
             {
-                (Erased.ContainsStream(Service, stream) ? Streams : doubtful).Add($"{stream}");
+                string[] strangers = sharedKeys is null ? [] : [.. found.Subscribers.Except(Grains)];
+                others.UnionWith(strangers);
+                (strangers is [] && Erased.ContainsStream(Service, stream) ? Streams : doubtful).Add($"{stream}");
             }
         }
 
         if (doubtful.Count > 0)
         {
-            string others = Namesakes is [] ? "other grains" : string.Join(", ", Namesakes);
             throw Refusal(
-                $"These streams have the key of an erased grain, but may belong to {others}: {string.Join(", ", doubtful)}. "
-                    + "Erase those grains too, or say which streams to erase."
+                $"These streams have the key of an erased grain, but may belong to other grains: {string.Join(", ", doubtful)}. "
+                    + (others.Count == 0 ? "" : $"Among those are {string.Join(", ", others.Take(5))}. ")
+                    + "Say which streams to erase."
             );
+        }
+    }
+
+    private void Note(ErasedRecord found)
+    {
+        OwnedKind kind = found.Owner.Kind;
+        Found[kind] = Found.GetValueOrDefault(kind) + 1;
+        GrainsWithData.UnionWith(Grains.Intersect([.. found.Subscribers, found.Owner.Grain ?? ""]));
+        if (kind == OwnedKind.Subscriptions)
+        {
+            Subscriptions.Add(found);
         }
     }
 }

@@ -9,7 +9,11 @@ namespace Lattice.Client.Core.Erasures;
 /// <param name="Key">Its key.</param>
 /// <param name="Owner">Whose record it is.</param>
 /// <param name="IsShared">Whether it has the subscriptions of a stream that stays.</param>
-internal sealed record ErasedRecord(ReadOnlyMemory<byte> Key, RecordOwner Owner, bool IsShared);
+internal sealed record ErasedRecord(ReadOnlyMemory<byte> Key, RecordOwner Owner, bool IsShared)
+{
+    /// <summary>Of a record with subscriptions: all their grains.</summary>
+    public string[] Subscribers { get; init; } = [];
+}
 
 /// <summary>Finds and removes the records of erased grains and streams, without their classes.</summary>
 /// <param name="client">The client.</param>
@@ -91,18 +95,23 @@ internal sealed class ErasureSweep(ILatticeClient client, string service, Erased
                 continue;
             }
 
+            (_, SubscriberList list) = await ReadSubscribersAsync(found.Key.ToArray(), found.Record, cancellation).ConfigureAwait(false);
             bool isErased = erased.Contains(owner);
-            if (isErased || (await ReadRestAsync(found.Key.ToArray(), found.Record, cancellation).ConfigureAwait(false)).Kept is not null)
+            if (isErased || Array.Exists(list.Grains, grain => erased.ContainsGrain(service, grain)))
             {
-                yield return new ErasedRecord(found.Key, owner, IsShared: !isErased);
+                yield return new ErasedRecord(found.Key, owner, IsShared: !isErased) { Subscribers = list.Grains };
             }
         }
     }
 
-    private async Task<(LatticeRecord? First, byte[]? Kept)> ReadRestAsync(byte[] key, LatticeRecord? first, CancellationToken cancellation)
+    private async Task<(LatticeRecord? First, SubscriberList List)> ReadSubscribersAsync(
+        byte[] key,
+        LatticeRecord? first,
+        CancellationToken cancellation
+    )
     {
         (first, ReadOnlyMemory<byte>? state) = await _parts.ReadAsync(client, key, first, cancellation).ConfigureAwait(false);
-        return (first, state is null ? null : erased.WithoutSubscribers(service, state.Value));
+        return (first, new SubscriberList(state ?? "{}"u8.ToArray()));
     }
 
     private async Task UnsubscribeAsync(byte[] key, CancellationToken cancellation)
@@ -110,7 +119,8 @@ internal sealed class ErasureSweep(ILatticeClient client, string service, Erased
         for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
         {
             LatticeRecord? stored = await client.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
-            if (await ReadRestAsync(key, stored, cancellation).ConfigureAwait(false) is not ({ } first, { } rest))
+            (LatticeRecord? first, SubscriberList list) = await ReadSubscribersAsync(key, stored, cancellation).ConfigureAwait(false);
+            if (first is null || list.Remove(erased, service) is not { } rest)
             {
                 return;
             }

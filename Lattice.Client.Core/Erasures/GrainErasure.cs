@@ -71,7 +71,6 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
             throw;
         }
 
-        // If the answer is lost, the nodes may go on with the erasure. So the grains stay closed then.
         EraseReply reply = await IErasingClient.WithdrawAsync(client, new EraseArguments(plan.Service, hashes)).ConfigureAwait(false);
         if (reply.Refusal is { } refusal)
         {
@@ -79,6 +78,7 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
             throw ErasurePlan.Refusal(refusal);
         }
 
+        await Task.WhenAll(hashes.Select(hash => _marks.KeepClosedAsync(hash, cancellation))).ConfigureAwait(false);
         return Array.ConvertAll(hashes, hash => new Erasure(hash, reply.AtMs));
     }
 

@@ -42,7 +42,7 @@ public readonly struct StateRecord
     internal int ValueLength { get; }
 
     /// <summary>Whether it holds the whole value.</summary>
-    internal bool IsWhole => _row is null || _row.Length == HeaderSize + ValueLength;
+    public bool IsWhole => _row is null || _row.Length == HeaderSize + ValueLength;
 
     /// <summary>The value; empty if there is no record.</summary>
     /// <exception cref="InvalidOperationException">It holds only the beginning of the value.</exception>

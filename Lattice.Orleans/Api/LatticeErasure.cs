@@ -20,19 +20,19 @@ public sealed class LatticeErasure
     /// After any failure, call it again.
     /// </summary>
     /// <param name="grains">The grains, such as all those of one customer.</param>
-    /// <param name="streams">The streams whose events and subscriptions are removed. Null: those with the key of one of the grains.</param>
+    /// <param name="streams">The streams whose events and subscriptions are removed. It may be empty.</param>
     /// <param name="cancellation">Ends the wait. The nodes complete an erasure that has begun to delete.</param>
     /// <returns>The number of the removed records of each kind, such as <c>state</c> or <c>reminder</c>.</returns>
-    /// <exception cref="InvalidOperationException">It was refused, for example because a stream may belong to another grain.</exception>
+    /// <exception cref="InvalidOperationException">It was refused, for example because a transaction is not confirmed yet.</exception>
     public async Task<IReadOnlyDictionary<string, long>> EraseAsync(
         IEnumerable<GrainId> grains,
-        IEnumerable<StreamId>? streams = null,
+        IEnumerable<StreamId> streams,
         CancellationToken cancellation = default
     )
     {
         string service = _services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
         string[] ids = [.. grains.Select(grain => $"{grain}").Distinct()];
-        StreamName[]? names = streams?.Select(stream => StreamName.Parse($"{stream}")!).ToArray();
+        StreamName[] names = [.. streams.Select(stream => StreamName.Parse($"{stream}")!)];
         List<GrainErasure> erasures = [];
         foreach (LatticeProviderOptions cluster in DataClusters.Of(_services))
         {

@@ -33,9 +33,10 @@ internal sealed class ClosedGrains
             && _closed.ContainsGrain(owner.Service, grain)
         )
         {
-            throw new InvalidOperationException(
-                $"This grain of the type '{grain.Split('/')[0]}' is erased, and can store nothing for an hour. Nothing was written."
-            );
+            string reason = _erased.ContainsGrain(owner.Service, grain)
+                ? "is erased, and can store nothing for an hour"
+                : "is about to be erased. If that command was interrupted, its data is still there, and it can write again in a minute";
+            throw new InvalidOperationException($"This grain of the type '{grain.Split('/')[0]}' {reason}. Nothing was written.");
         }
     }
 

@@ -107,7 +107,12 @@ internal abstract class StateEdit
             }
             catch (Exception e) when (e is not (Client.LatticeException or OperationCanceledException))
             {
-                throw new InvalidOperationException($"The new state cannot be read as {typeof(T).Name}. {Unchanged} {e.Message}", e);
+                // The further sentences are advice for a deployment.
+                string cause = e.Message.Split(". ")[0].TrimEnd('.');
+                throw new InvalidOperationException(
+                    $"The new state cannot be read as {typeof(T).Name}: {cause}. Check the names and values of its members. {Unchanged}",
+                    e
+                );
             }
         }
 

@@ -28,6 +28,30 @@ public sealed class TypedValuesTests
     }
 
     [Fact]
+    public async Task Tuples_and_private_setters_come_back()
+    {
+        var values = new LatticeValues<(int, Visitor)>(_client, "pairs/");
+
+        await values.PutAsync("a", (1, new Visitor().Visit()));
+
+        (int number, Visitor visitor) = (await values.GetAsync("a"))!.Value;
+        Assert.Equal((1, 1), (number, visitor.Visits));
+    }
+
+    [Fact]
+    public async Task An_update_keeps_what_another_program_has_stored()
+    {
+        await _client.PutAsync("visitors/a", """{"visits":7,"friend":{"Visits":1,"Age":3},"Phone":"0123"}""");
+
+        await new LatticeValues<Visitor>(_client, "visitors/").UpdateAsync("a", visitor => visitor!.Visit());
+
+        Assert.Equal(
+            """{"Visits":8,"Friend":{"Visits":1,"Friend":null,"Age":3},"Phone":"0123"}""",
+            (await _client.GetAsync("visitors/a"))!.Text
+        );
+    }
+
+    [Fact]
     public async Task A_transaction_of_a_view_reaches_the_values_within_it_and_refuses_others()
     {
         await _stock.PutAsync("tea", 3);
@@ -56,5 +80,18 @@ public sealed class TypedValuesTests
         Assert.Equal([1, 2, 3, 9], scanned);
         Assert.Equal("b/4", (await _stock.WatchPrefixAsync("b/", mark.Token).FirstAsync()).Key);
         Assert.Equal([4, null, 0], (await _stock.GetManyAsync(["c/1", "none", "a/1"])).Select(found => found?.Value));
+    }
+
+    private sealed class Visitor
+    {
+        public int Visits { get; private set; }
+
+        public Visitor? Friend { get; init; }
+
+        public Visitor Visit()
+        {
+            Visits++;
+            return this;
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
@@ -40,8 +41,11 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
             cluster.WaitForArchive(DateTimeOffset.UtcNow);
             moment = ArchiveCommands.Text(DateTimeOffset.UtcNow);
             cluster.Succeed("backup", "--cluster", _folder.File("backup"));
-            ProcessResult doubtful = cluster.Run("grains", "erase", "shop", Ada, "--yes");
-            Assert.Contains($"may belong to {Billing}: letters/{Key}", doubtful.Errors, StringComparison.Ordinal);
+            AssertRefused($"letters/{Key}. Among those are {Billing}", Ada);
+            AssertRefused("news/all. Among those are customer/", "customer/all", "--allow-empty");
+            AssertRefused("the number 255 is ledger/FF", "ledger/255");
+            AssertRefused("'ledger/FF' has no data", "ledger/255", "--numbers", "decimal");
+            AssertRefused("'biling/bob' has no data", "customer/bob", "biling/bob", "--keep-streams");
             Assert.Equal("1|1|1", CountRows(mirror));
 
             string report = cluster.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
@@ -89,6 +93,9 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         cluster.StartAll();
         await AssertOnlyAdaIsGoneAsync(cluster);
         Assert.Equal("0|0|0", CountRows(mirror));
+
+        void AssertRefused(string reason, params string[] arguments) =>
+            Assert.Contains(reason, cluster.Run(["grains", "erase", "shop", .. arguments, "--yes"]).Errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -168,7 +175,7 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         Assert.Contains("copy for tests", copy.Succeed("applications", "show", "shop"), StringComparison.Ordinal);
 
         // An erasure takes several periods of the reminders, and lets the silo read them again.
-        copy.Succeed("grains", "erase", "shop", "customer/other", "--yes");
+        copy.Succeed("grains", "erase", "shop", "customer/other", "--allow-empty", "--yes");
         Assert.Equal(
             (fired, 0, 1),
             (await copied.RemindersAsync(), await added.RemindersAsync(), (await subscriber.MissingAsync(1)).Length)
@@ -181,13 +188,14 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
 
     private static bool HasMarker(ReadOnlySpan<byte> bytes) => bytes.IndexOf(Encoding.ASCII.GetBytes(Marker)) >= 0;
 
-    private static string[] FilesWithMarker(TestCluster cluster) =>
-        [
-            .. new DirectoryInfo(cluster.Root)
-                .GetFiles("*", SearchOption.AllDirectories)
-                .Where(file => file.Length > 0 && file.Name != DataDirectoryLock.FileName && HasMarker(File.ReadAllBytes(file.FullName)))
-                .Select(file => file.FullName),
-        ];
+    /// <summary>RocksDB deletes files while they are read, and grep then goes on.</summary>
+    private static string[] FilesWithMarker(TestCluster cluster)
+    {
+        using Process grep = Process.Start(
+            new ProcessStartInfo("grep", ["-rlsaF", Marker, cluster.Root]) { RedirectStandardOutput = true }
+        )!;
+        return grep.StandardOutput.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
 
     private static string CountRows(TestMirror mirror)
     {
