@@ -21,7 +21,10 @@ internal static class UsageReport
             return ExitCodes.Usage;
         }
 
-        if (parsed.CommandResult.Command.Subcommands.Count > 0)
+        if (
+            parsed.CommandResult.Command.Subcommands.Count > 0
+            && !parsed.CommandResult.Children.OfType<ArgumentResult>().Any(given => given.Tokens.Count > 0)
+        )
         {
             using var help = new StringWriter();
             parsed.CommandResult.Command.Parse(["--help"]).Invoke(new InvocationConfiguration { Output = help, Error = shell.Error });

@@ -11,7 +11,7 @@ namespace Lattice.Orleans.Journaling;
 /// One user's access to a journal. It changes the contents only if they are as it has last read or written them. A command may be repeated
 /// after a lost answer, and then recognizes its own head by a random id.
 /// </summary>
-internal sealed class JournalStorage(JournalRecords records, JournalId id, string formatKey) : IJournalStorage
+internal sealed class JournalStorage(JournalRecords records, JournalId id, string formatKey, ShardOwners owners) : IJournalStorage
 {
     // Each conflict means that another user has made its change.
     private const int MaxConflicts = 100;
@@ -76,7 +76,9 @@ internal sealed class JournalStorage(JournalRecords records, JournalId id, strin
     }
 
     public async ValueTask<IJournalMetadata?> GetMetadataAsync(CancellationToken cancellationToken = default) =>
-        JournalHead.DecodeExisting(await records.ReadHeadAsync(cancellationToken).ConfigureAwait(false))?.Metadata;
+        JournalHead.DecodeExisting(await records.ReadHeadAsync(cancellationToken).ConfigureAwait(false)) is { } head
+            ? (await owners.WithOwnVersionAsync(head, cancellationToken).ConfigureAwait(false)).Metadata
+            : null;
 
     public async ValueTask<IJournalMetadata?> UpdateMetadataAsync(
         IReadOnlyDictionary<string, string>? set = null,

@@ -18,6 +18,7 @@ internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournal
     private readonly byte[] _prefix;
     private readonly string _formatKey;
     private readonly string _service;
+    private readonly ShardOwners _owners;
 
     public JournalStorageProvider(string name, IServiceProvider services)
     {
@@ -25,6 +26,7 @@ internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournal
         ProviderClients clients = services.GetRequiredService<ProviderClients>();
         _client = new PatientClient(() => clients.GetAsync(options), options.Timeout, ProviderClock.Of(services));
         _service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+        _owners = new ShardOwners(_client, services);
         _prefix = RecordKey.Prefix(_service, Folders.Durable, name);
         _formatKey = services.GetRequiredService<IOptions<JournaledStateManagerOptions>>().Value.JournalFormatKey;
     }
@@ -32,7 +34,7 @@ internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournal
     public IJournalStorage CreateStorage(JournalId journalId) =>
         journalId.IsDefault
             ? throw new ArgumentException("A journal needs an id.", nameof(journalId))
-            : new JournalStorage(new JournalRecords(_client, _prefix, journalId.Value), journalId, _formatKey);
+            : new JournalStorage(new JournalRecords(_client, _prefix, journalId.Value), journalId, _formatKey, _owners);
 
     /// <summary>It also finishes the deletions that a crash has interrupted.</summary>
     /// <remarks>A paused copy lists nothing, so no silo adopts its jobs.</remarks>
@@ -69,8 +71,13 @@ internal sealed class JournalStorageProvider : IJournalStorageProvider, IJournal
                         .FinishDeletionAsync(found.Record, cancellationToken)
                         .ConfigureAwait(false);
                 }
-                else if (string.CompareOrdinal(id, min) >= 0 && (string.IsNullOrEmpty(max) || string.CompareOrdinal(id, max) <= 0))
+                else if (
+                    string.CompareOrdinal(id, min) >= 0
+                    && (string.IsNullOrEmpty(max) || string.CompareOrdinal(id, max) <= 0)
+                    && !await _owners.IsOfOtherRunningSetAsync(head, cancellationToken).ConfigureAwait(false)
+                )
                 {
+                    head = await _owners.WithOwnVersionAsync(head, cancellationToken).ConfigureAwait(false);
                     yield return new JournalCatalogEntry(new JournalId(id), hasMetadata ? head.Metadata : null);
                 }
             }

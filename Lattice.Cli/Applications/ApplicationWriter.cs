@@ -35,14 +35,15 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
         }
 
         await SuspendIndexesAsync(key, role);
-        await client.PutAsync(key, value, timeToLive);
+        await client.ExecuteAsync(new Command([], [Operation.Put(key, value, timeToLive)]));
     }
 
     /// <summary>Returns whether the record was written. Not for the positions of queues, which are merged with the present ones.</summary>
     public async Task<bool> CompareAndSetAsync(byte[] key, Expected expected, byte[] value, TimeSpan? timeToLive)
     {
         await SuspendIndexesAsync(key, ApplicationRecords.RoleOf(key, value));
-        return (await client.CompareAndSetAsync(key, expected, value, timeToLive)).Succeeded;
+        var put = new Command([expected.Of(key)], [Operation.Put(key, value, timeToLive)]);
+        return (await client.ExecuteAsync(put)).Status == CommandStatus.Done;
     }
 
     public async Task DeleteAsync(byte[] key)

@@ -34,11 +34,11 @@ internal sealed class ArchiveArguments
         };
 
     /// <summary>Lets a command take either a backup or a moment of an archive.</summary>
-    public void RequireOneSource(Command command, Argument file) =>
+    public void RequireOneSource(Command command, Argument file, bool allowsFromWithFile = false) =>
         command.Validators.Add(result =>
         {
             bool hasFile = result.GetResult(file) is { Tokens.Count: > 0 };
-            Option[] ofArchive = [From, Timeline, Scratch, At];
+            Option[] ofArchive = allowsFromWithFile ? [Timeline, Scratch, At] : [From, Timeline, Scratch, At];
             if (hasFile ? ofArchive.Any(option => result.GetResult(option) is { Implicit: false }) : result.GetResult(At) is null)
             {
                 result.AddError(

@@ -10,6 +10,7 @@ using Lattice.Client.Core.Erasures;
 using Lattice.Core.Disk;
 using Lattice.Core.Replay;
 using Lattice.Core.Storage;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Withdrawals;
 
 namespace Lattice.Cli.Archives;
@@ -81,6 +82,12 @@ internal sealed class OpenArchive : IDisposable
 
     /// <summary>Reads the timelines once for the whole command.</summary>
     public async Task<List<TimelineRange>> ListAllAsync() => _all ??= await TimelineRange.OfAllAsync(await Root.ListAsync(Warn));
+
+    /// <exception cref="ArchiveException">The cluster has not written to this archive.</exception>
+    public async Task<RestoreOptions> AddWithdrawalsAsync(RestoreOptions options, string? cluster) =>
+        (await ListAllAsync()).Find(range => $"{range.Timeline.Header.ClusterId:x16}" == cluster) is { } own
+            ? options.With(await ArchivedWithdrawals.ReadAsync(Root, own.Timeline.Header.ClusterId))
+            : throw new ArchiveException($"{Address} is not the archive of the cluster that has written this backup. Nothing was changed.");
 
     /// <summary>Returns the erasures of all clusters that have written to the archive.</summary>
     public async Task<Erasure[]> ReadErasuresAsync()

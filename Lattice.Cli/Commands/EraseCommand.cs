@@ -102,6 +102,10 @@ internal sealed class EraseCommand(Shell shell)
                 $"This erases {subjects} ({Describe(records)}). No restore brings them back, and they take no writes for an hour.";
             OperationConfirmation.Require(shell, new OperationPlan { Warning = warning, Confirmation = "yes" }, call.Parsed.GetValue(_yes));
             records = await EraseAsync(call, plan, cancellation);
+            shell.Error.WriteLine(
+                "lattice: The bytes usually leave the nodes' files within 30 minutes. Until then, a new backup has them too. "
+                    + "A mirror deletes its rows as soon as it runs."
+            );
         }
 
         shell.Out.WriteLine(

@@ -11,7 +11,6 @@ using Lattice.Cli.Output;
 using Lattice.Embedded.Security;
 using Lattice.Grains;
 using Lattice.Node.LifeCycle;
-using Lattice.Node.Withdrawals;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
@@ -40,7 +39,7 @@ internal static class RestoreCommand
         {
             Description = "Restore a former primary although its standby has taken over. Only if that site is lost, and stopped",
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask if tokens may have been revoked since the backup" };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask if later revocations or erasures are unknown" };
         Option<string?> config = CommonOptions.Config("Configuration file of the node");
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
@@ -61,7 +60,7 @@ internal static class RestoreCommand
             RestorePrefixCommand.Create(shell),
         };
         Array.ForEach(archive.All, command.Add);
-        archive.RequireOneSource(command, file);
+        archive.RequireOneSource(command, file, allowsFromWithFile: true);
         command.SetAction(
             async (parsed, cancellation) =>
             {
@@ -88,7 +87,14 @@ internal static class RestoreCommand
                 {
                     using var backup = new BackupLocation(shell, parsed, path, cancellation) { Settings = settings };
                     options = await otherSite.CheckAsync(options);
-                    RestoreReport report = Restore(backup.Fetch());
+                    BackupFile fetched = backup.Fetch();
+                    if (parsed.GetValue(archive.From) is not null)
+                    {
+                        using OpenArchive listing = archive.Open(shell, parsed, settings, scratch: null, cancellation);
+                        options = await listing.AddWithdrawalsAsync(options, BackupReader.PeekManifest(fetched)?.ClusterId);
+                    }
+
+                    RestoreReport report = Restore(fetched);
                     return Print(shell, settings, report, warnings, (options, parsed.GetValue(json)));
                 }
 
@@ -100,7 +106,7 @@ internal static class RestoreCommand
                 lifeCycle.RequireFit((header.ClusterName, header.ClusterId), source.Address, options);
                 options = await otherSite.CheckAsync(options, source.Address);
                 ReplayReport replay = await source.ExportAsync(moment);
-                options = options.With(await ArchivedWithdrawals.ReadAsync(source.Root, header.ClusterId));
+                options = await source.AddWithdrawalsAsync(options, $"{header.ClusterId:x16}");
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);
 

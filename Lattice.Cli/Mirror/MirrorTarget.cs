@@ -30,7 +30,7 @@ internal sealed partial record MirrorTarget(string ConnectionString, string Sche
         }
 
         NpgsqlConnectionStringBuilder settings = Parse(connectionString);
-        (settings.Pooling, settings.Multiplexing, settings.CommandTimeout) = (false, false, CommandTimeoutSeconds);
+        (settings.Pooling, settings.CommandTimeout) = (false, CommandTimeoutSeconds);
         settings.ApplicationName ??= "lattice mirror";
         return new MirrorTarget(settings.ConnectionString, schema, $"{settings.Database}.{schema}");
     }

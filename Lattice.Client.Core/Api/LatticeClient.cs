@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.Gateways;
 using Lattice.Client.Core.Groups;
 using Lattice.Client.Core.Recipes;
@@ -119,7 +120,11 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
         ReadOnlyMemory<byte> value,
         TimeSpan? timeToLive = null,
         CancellationToken cancellation = default
-    ) => (await ExecuteAsync(new Command([], [Operation.Put(key, value, timeToLive)]), cancellation).ConfigureAwait(false)).Revision;
+    )
+    {
+        var put = new Command([], [Operation.Put(key, value, timeToLive)]);
+        return (await this.ExecuteDirectAsync(put, cancellation).ConfigureAwait(false)).Revision;
+    }
 
     /// <inheritdoc/>
     public Task<ulong> PutAsync(string key, string value, TimeSpan? timeToLive = null, CancellationToken cancellation = default) =>
@@ -141,8 +146,8 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
         CancellationToken cancellation = default
     )
     {
-        CommandResult result = await ExecuteAsync(new Command([expected.Of(key)], [Operation.Put(key, value, timeToLive)]), cancellation)
-            .ConfigureAwait(false);
+        var put = new Command([expected.Of(key)], [Operation.Put(key, value, timeToLive)]);
+        CommandResult result = await this.ExecuteDirectAsync(put, cancellation).ConfigureAwait(false);
         return result.Status == CommandStatus.Done
             ? new CompareAndSetResult(true, result.Revision, null)
             : new CompareAndSetResult(false, 0, result.Records[0]);

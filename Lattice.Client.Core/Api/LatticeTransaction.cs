@@ -1,3 +1,4 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using static Lattice.Client.RecordExtensions;
 
@@ -83,7 +84,7 @@ public sealed class LatticeTransaction
     public async Task<LatticeTransactionResult> CommitAsync(CancellationToken cancellation = default)
     {
         CommandResult result = await _client
-            .ExecuteAsync(new Command([.. _conditions], [.. _operations]), cancellation)
+            .ExecuteDirectAsync(new Command([.. _conditions], [.. _operations]), cancellation)
             .ConfigureAwait(false);
         bool succeeded = result.Status == CommandStatus.Done;
         return new LatticeTransactionResult(succeeded, succeeded ? result.Revision : 0, result.Records);

@@ -9,6 +9,18 @@ namespace Lattice.Client.Core.Applications;
 /// </summary>
 internal static class IndexedStates
 {
+    /// <summary>Runs a command of an application. The providers call <see cref="ILatticeClient.ExecuteAsync"/> themselves.</summary>
+    /// <exception cref="InvalidOperationException">It would make an index wrong.</exception>
+    public static Task<CommandResult> ExecuteDirectAsync(this ILatticeClient client, Command command, CancellationToken cancellation)
+    {
+        return command.Operations.Any(WritesState) ? CheckAndExecuteAsync() : client.ExecuteAsync(command, cancellation);
+
+        async Task<CommandResult> CheckAndExecuteAsync() =>
+            await FindRefusalAsync(client, command.Operations, cancellation).ConfigureAwait(false) is { } refusal
+                ? throw new InvalidOperationException(refusal)
+                : await client.ExecuteAsync(command, cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Returns why the operations must not run; null if they may. Other keys than those of states cost no request.</summary>
     public static async ValueTask<string?> FindRefusalAsync(
         ILatticeClient client,
@@ -16,14 +28,10 @@ internal static class IndexedStates
         CancellationToken cancellation
     )
     {
-        IEnumerable<IndexedRecords> written =
-            from operation in operations
-            where operation.Kind is not (OperationKind.Get or OperationKind.Delete)
-            where operation.Key.Span.IndexOf("/state/"u8) > 0 && ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.State
-            select IndexedRecords.Of(operation.Key.ToArray());
+        IEnumerable<IndexedRecords> written = operations.Where(WritesState).Select(operation => IndexedRecords.Of(operation.Key.ToArray()));
         foreach (IndexedRecords states in written.Distinct())
         {
-            Layout layout = await ReadLayoutAsync(client, states.Service, cancellation);
+            Layout layout = await ReadLayoutAsync(client, states.Service, cancellation).ConfigureAwait(false);
             if (
                 Array.Find(layout.Indexes, index => index.Phase != IndexPhase.Dropped && Array.Exists(index.Kinds, states.AreOf)) is
                 { } found
@@ -37,12 +45,17 @@ internal static class IndexedStates
         return null;
     }
 
+    private static bool WritesState(Operation operation) =>
+        operation.Kind is not (OperationKind.Get or OperationKind.Delete)
+        && operation.Key.Span.IndexOf("/state/"u8) > 0
+        && ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.State;
+
     /// <summary>Any program may use keys of this form, and then has no layout, or no right to read one.</summary>
     private static async Task<Layout> ReadLayoutAsync(ILatticeClient client, string service, CancellationToken cancellation)
     {
         try
         {
-            return await new LayoutRecords(client, service).ReadAsync(cancellation);
+            return await new LayoutRecords(client, service).ReadAsync(cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (e is InvalidDataException or NotSupportedException or JsonException or LatticeAccessException)
         {

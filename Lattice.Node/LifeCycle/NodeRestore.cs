@@ -33,6 +33,9 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
     /// <summary>The withdrawals in the archives; null if none has a list of them.</summary>
     public WithdrawalList? Archived { get; init; }
 
+    /// <summary>Whether an archive was read. That of a cluster without tokens has no list until the first erasure.</summary>
+    public bool HasReadArchive { get; init; }
+
     /// <summary>The content of the node's tokens file.</summary>
     public IReadOnlyList<TokenRecord> FileTokens { get; init; } = [];
 
@@ -44,7 +47,13 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
 
     /// <summary>Adds the withdrawals of an archive.</summary>
     public RestoreOptions With(ArchivedWithdrawals? found) =>
-        found?.List is { } list ? this with { Archived = Archived?.Union(list) ?? list } : this;
+        found is null
+            ? this
+            : this with
+            {
+                HasReadArchive = true,
+                Archived = found.List is { } list ? Archived?.Union(list) ?? list : Archived,
+            };
 }
 
 /// <summary>A node after a restore.</summary>
@@ -306,14 +315,10 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
 
         List<string> notices = [];
         Action<string> tell = options.Confirm ?? notices.Add;
-        if (carried.Erasures.Length > 0 && carried.ForgottenUntil >= manifest.TakenAt)
+        bool hasList = options.HasReadArchive || _checks.HasDataOf(manifest);
+        if (RestoredErasures.DescribeUnknown(reader, manifest.TakenAt, hasList ? carried : null) is { } unknown)
         {
-            tell(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"The nodes no longer know the grains that were erased until {carried.ForgottenUntil:u}. Some may come back."
-                )
-            );
+            tell(unknown);
         }
 
         if (settings.Security.TokensFile.Length == 0)

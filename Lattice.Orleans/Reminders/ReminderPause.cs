@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -24,10 +25,16 @@ internal sealed class ReminderPause(IOptions<ClusterOptions> cluster)
         return _isPaused;
     }
 
-    /// <summary>Orleans starts a reminder without reading the table when a grain registers it again.</summary>
-    internal sealed class Filter(ReminderPause pause) : IIncomingGrainCallFilter
+    /// <summary>
+    /// Orleans starts a reminder without reading the table when a grain registers it again. It also keeps those of an erased grain until
+    /// its next read.
+    /// </summary>
+    internal sealed class Filter(ReminderPause pause, ProviderClients clients, IOptions<ClusterOptions> cluster) : IIncomingGrainCallFilter
     {
         public Task Invoke(IIncomingGrainCallContext context) =>
-            pause.IsPaused && context.InterfaceMethod.DeclaringType == typeof(IRemindable) ? Task.CompletedTask : context.Invoke();
+            context.InterfaceMethod.DeclaringType == typeof(IRemindable)
+            && (pause.IsPaused || clients.Closed.Erased.ContainsGrain(cluster.Value.ServiceId, $"{context.TargetId}"))
+                ? Task.CompletedTask
+                : context.Invoke();
     }
 }

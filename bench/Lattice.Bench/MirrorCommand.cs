@@ -1,11 +1,13 @@
-using System.CommandLine;
 using System.Diagnostics;
+using System.Text;
 using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.GrainStorage;
 using Lattice.Bench.Peers.Lattices;
 using Lattice.Bench.Report;
 using Lattice.Client;
+using Lattice.Grains.Requests;
 using Npgsql;
+using Command = System.CommandLine.Command;
 
 namespace Lattice.Bench;
 
@@ -80,11 +82,12 @@ internal sealed class MirrorCommand(LatticePeer peer, LatticeClient client, Npgs
     }
 
     /// <summary>Writes a record as the grain storage does.</summary>
-    private Task<ulong> WriteAsync(string type, int grain)
+    private Task<CommandResult> WriteAsync(string type, int grain)
     {
         string id = Random.Shared.GetHexString(16, lowercase: true);
         string state = $$"""{"$id":"1","Customer":"customer-{{grain}}","Items":{"$id":"2","$values":["tea","honey"]},"Code":"{{id}}"}""";
-        return client.PutAsync($"shop/state/{type}/{type}/{grain}", $"{state}\n1+0 {id}", cancellation: cancellation);
+        byte[] key = Encoding.UTF8.GetBytes($"shop/state/{type}/{type}/{grain}");
+        return client.ExecuteAsync(new([], [Operation.Put(key, Encoding.UTF8.GetBytes($"{state}\n1+0 {id}"))]), cancellation);
     }
 
     private async Task<TimeSpan> ExportAsync()

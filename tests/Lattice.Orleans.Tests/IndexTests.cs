@@ -1,4 +1,6 @@
+using System.Text;
 using Lattice.Client;
+using Lattice.Grains.Requests;
 using Orleans.TestingHost;
 using static Lattice.Orleans.Tests.OrderApplication;
 
@@ -144,11 +146,28 @@ public sealed class IndexTests(LatticeFixture lattice)
     }
 
     [Fact]
+    public async Task The_client_refuses_to_write_an_indexed_state()
+    {
+        await using OrderApplication shop = await StartAsync(lattice.Client);
+        await shop["a"].SetAsync(new Order { Code = "taken" });
+        string key = $"{shop.Service}/state/order/order/b";
+        const string Twin = """{"Code":"taken"}""";
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => lattice.Client.PutAsync(key, Twin));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => lattice.Client.CompareAndSetAsync(key, Expected.Absent, Twin));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => lattice.Client.Transaction().Put(key, Twin).CommitAsync());
+
+        Assert.Null(await lattice.Client.GetAsync(key));
+        Assert.NotEqual(0UL, await lattice.Client.PutAsync($"{shop.Service}/state/other/other/b", Twin));
+    }
+
+    [Fact]
     public async Task A_list_names_an_unreadable_state_and_where_to_continue()
     {
         await using OrderApplication shop = await StartAsync(lattice.Client);
         await shop["z"].SetAsync(new Order());
-        await lattice.Client.PutAsync($"{shop.Service}/state/order/order/broken", """{"Amount":"many"}""");
+        byte[] key = Encoding.UTF8.GetBytes($"{shop.Service}/state/order/order/broken");
+        await lattice.Client.ExecuteAsync(new([], [Operation.Put(key, """{"Amount":"many"}"""u8.ToArray())]));
 
         Exception failure = await Assert.ThrowsAsync<InvalidOperationException>(() => KeysAsync(shop.States.ListAsync<Order>()));
 

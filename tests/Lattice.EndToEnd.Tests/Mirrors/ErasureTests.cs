@@ -88,6 +88,14 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         copy.StartAll();
         await AssertOnlyAdaIsGoneAsync(copy);
 
+        copy[1].Kill();
+        string[] fromBackup = ["restore", "1", _folder.File("backup"), "--copy", "--key-file", key];
+        Assert.Contains("may come back", copy.Run(fromBackup).Errors, StringComparison.Ordinal);
+        Directory.Delete(Path.GetDirectoryName(copy.DataOf(1))!, recursive: true);
+        Assert.DoesNotContain("may come back", copy.Run([.. fromBackup, "--from", Target]).Errors, StringComparison.Ordinal);
+        copy.StartAll();
+        await AssertOnlyAdaIsGoneAsync(copy);
+
         cluster[1].Kill();
         cluster.Succeed("restore", "1", _folder.File("backup"));
         cluster.StartAll();
@@ -125,7 +133,7 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
             await AddCustomersAsync(cluster, application);
             await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
             await client.GetWatchTokenAsync(KeyRange.Prefix("shop/"));
-            await client.CompareAndSetAsync($"shop/state/profile/{Ada}", Expected.Absent, "");
+            await client.Transaction().Get($"shop/state/profile/{Ada}").Put("other", "").CommitAsync();
             cluster.Succeed("admin", "snapshot", "1");
             cluster.Succeed("admin", "compact-log", "2", "1000");
             Assert.Contains(FilesWithMarker(cluster), file => file.EndsWith(".wal", StringComparison.Ordinal));

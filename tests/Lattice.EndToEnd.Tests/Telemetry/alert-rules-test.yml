@@ -594,6 +594,8 @@ tests:
             exp_annotations:
               summary: 'The mirror stopped lacks the writes of more than five minutes'
               runbook_url: docs/operations/alerts.md#latticemirrorbehind
+      - eval_time: 4m
+        alertname: LatticeMirrorDiffers
       - eval_time: 6m
         alertname: LatticeMirrorDiffers
         exp_alerts:

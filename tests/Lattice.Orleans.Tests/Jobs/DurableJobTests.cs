@@ -1,8 +1,10 @@
+#pragma warning disable ORLEANSEXP005 // Orleans marks all types of its journaling as experimental.
 using System.Collections.Concurrent;
 using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.DurableJobs;
+using Orleans.Journaling;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Jobs;
@@ -44,17 +46,38 @@ public sealed class DurableJobTests
 
         await Eventually.HoldsAsync(() => names.All(JobGrain.Fired.ContainsKey), TimeSpan.FromMinutes(3), "all jobs have fired");
 
-        Task ScheduleAsync(string name) =>
-            jobs.ScheduleJobAsync(
-                new ScheduleJobRequest
-                {
-                    Target = silos.Client.GetGrain<IJobGrain>(name).GetGrainId(),
-                    JobName = name,
-                    DueTime = DateTimeOffset.UtcNow.AddSeconds(30),
-                },
-                CancellationToken.None
-            );
+        Task ScheduleAsync(string name) => ScheduleInAsync(silos, jobs, name);
     }
+
+    [Fact]
+    public async Task A_new_set_of_silos_leaves_the_jobs_to_the_former_one_and_takes_them_when_that_ends()
+    {
+        var client = new InMemoryLatticeClient();
+        string name = LatticeFixture.NewService();
+        await using TestCluster blue = await TestSilos.StartAsync(client, name, Configure, silos: 2);
+        SiloHandle owner = blue.Silos[1];
+        await ScheduleInAsync(blue, blue.GetSiloServiceProvider(owner.SiloAddress).GetRequiredService<ILocalDurableJobManager>(), name);
+        await using TestCluster green = await TestSilos.StartAsync(client, name, Configure);
+        IJournalStorageCatalog catalog = green
+            .GetSiloServiceProvider(green.Silos[0].SiloAddress)
+            .GetRequiredService<IJournalStorageCatalog>();
+        Assert.Empty(await catalog.ListAsync().ToListAsync());
+
+        await Task.WhenAll(blue.Silos.ToList().Select(silo => blue.KillSiloAsync(silo)));
+
+        await Eventually.HoldsAsync(() => JobGrain.Fired.ContainsKey(name), TimeSpan.FromMinutes(2), "the job has fired");
+    }
+
+    private static Task<DurableJob> ScheduleInAsync(TestCluster silos, ILocalDurableJobManager jobs, string name) =>
+        jobs.ScheduleJobAsync(
+            new ScheduleJobRequest
+            {
+                Target = silos.Client.GetGrain<IJobGrain>(name).GetGrainId(),
+                JobName = name,
+                DueTime = DateTimeOffset.UtcNow.AddSeconds(30),
+            },
+            CancellationToken.None
+        );
 
     private static void Configure(ISiloBuilder silo) =>
         silo.UseLatticeDurableJobs()
