@@ -137,7 +137,7 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
 
     /// <summary>Returns the newest moment in its segments; null if there are none.</summary>
     /// <exception cref="ArchiveException">The last segment cannot be read.</exception>
-    internal async Task<ulong?> FindEndAsync()
+    public async Task<ulong?> FindEndAsync()
     {
         if (await FindLastAsync() is not { } number)
         {

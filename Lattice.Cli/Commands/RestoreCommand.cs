@@ -105,6 +105,11 @@ internal static class RestoreCommand
                 TimelineHeader header = moment.Timeline.Header;
                 lifeCycle.RequireFit((header.ClusterName, header.ClusterId), source.Address, options);
                 options = await otherSite.CheckAsync(options, source.Address);
+                if (parsed.GetValue(archive.At) == TimeArgument.Latest)
+                {
+                    await RunningCluster.RequireEndAsync(settings, moment.Timeline, moment.AtMs, cancellation);
+                }
+
                 ReplayReport replay = await source.ExportAsync(moment);
                 options = await source.AddWithdrawalsAsync(options, $"{header.ClusterId:x16}");
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));

@@ -56,6 +56,11 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
             );
         }
 
+        if (options.NewMembers && own is not null && !new RestoreChecks(settings, new PhysicalDisk(), options).HasIdentity)
+        {
+            await RequireFormerNodesStoppedAsync();
+        }
+
         IEnumerable<History> histories = surveys
             .Values.SelectMany(survey => survey?.Timelines ?? [])
             .Select(timeline => timeline.Header.History)
@@ -69,6 +74,9 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
     private static string DescribeUnread(string address, string cause) =>
         $"{address} was not checked for the promotion of a standby: {cause} If there was one after the restored moment, the node stops "
         + "when it learns of it. Then repeat the restore with access to that archive. Make sure that no other site serves this cluster.";
+
+    private static string DescribeUnchecked(string address, string cause) =>
+        $"Make sure that the cluster of {address} is stopped. That was not checked: {cause}";
 
     /// <summary>Returns null if the archive is empty, or sealed.</summary>
     private static async Task<Segment?> FindLastWriteAsync(ArchiveRoot root) =>
@@ -103,9 +111,7 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
 
     private async Task RequireNoRecentWriteAsync(string address)
     {
-        Segment? last = await TryReadAsync(address, FindLastWriteAsync, cause =>
-            warn($"Make sure that the cluster of {address} is stopped. That was not checked: {cause}")
-        );
+        Segment? last = await TryReadAsync(address, FindLastWriteAsync, cause => warn(DescribeUnchecked(address, cause)));
         if (last?.CompleteMs > Moment.Before(Moment.Of(_node.StartedAt), StandbyPolicy.UsualSilence))
         {
             throw new RestoreException(
@@ -114,6 +120,25 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
                     + $"lost, promote its standby, or repeat this command after {StandbyPolicy.UsualSilence.TotalSeconds:0} s."
             );
         }
+    }
+
+    /// <summary>New nodes with the name and the archive of a running cluster would stop it. Its operator probably means a copy.</summary>
+    private async Task RequireFormerNodesStoppedAsync()
+    {
+        string target = settings.Archive.Target;
+        if (
+            await ReadEndAsync() is { } end
+            && await RunningCluster.WritesAsync(ReadEndAsync, end, StandbyPolicy.UsualSilence, cancellation)
+        )
+        {
+            throw new RestoreException(
+                $"Nothing was restored, because a cluster still writes to {target}, and the restored one would take its place. If you "
+                    + "mean that, stop all its nodes first. For a test, add --copy, with another [cluster] name and [archive] target."
+            );
+        }
+
+        async Task<ulong?> ReadEndAsync() =>
+            (await TryReadAsync(target, FindLastWriteAsync, cause => warn(DescribeUnchecked(target, cause))))?.CompleteMs;
     }
 
     private async Task<T?> TryReadAsync<T>(string address, Func<ArchiveRoot, Task<T>> read, Action<string> failed)

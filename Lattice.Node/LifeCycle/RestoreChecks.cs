@@ -11,6 +11,9 @@ namespace Lattice.Node.LifeCycle;
 /// </summary>
 internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOptions options)
 {
+    /// <summary>Whether the node has been a member of a cluster.</summary>
+    public bool HasIdentity => OwnCluster() is not null;
+
     /// <exception cref="RestoreException">It does not fit.</exception>
     public void RequireFit(BackupManifest manifest, string address)
     {

@@ -159,6 +159,26 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    public async Task While_the_archive_grows_a_restore_neither_takes_its_end_nor_replaces_its_cluster()
+    {
+        using TestCluster cluster = Start(nodes: 1);
+        using var others = new TestCluster(nodes: 3, Settings(Target, _folder.File("key")), name: cluster.Name);
+        using var copy = new TestCluster(nodes: 3);
+        string[] copyEnd = ["restore", "1", "--copy", "--from", Target, "--key-file", _folder.File("key"), "--at", "latest"];
+        string[] replace = ["restore", "1", "--at", Text(DateTimeOffset.UtcNow), "--new-members"];
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        var load = new TransferLoad(client, 1);
+
+        Assert.Contains("a cluster still writes to", others.Run(replace).Errors, StringComparison.Ordinal);
+        Assert.Contains("another moment on each node", copy.Run(copyEnd).Errors, StringComparison.Ordinal);
+
+        await load.StopAsync();
+        cluster[1].Kill();
+        copy.Succeed(copyEnd);
+    }
+
+    [Fact]
     [Alone]
     public void The_demo_restores_what_was_deleted_within_a_minute()
     {
