@@ -60,7 +60,8 @@
 - name: Reference
   items:
     - { name: Settings, href: configuration.md }
-    - { name: Commands, href: cli.md }
+    - { name: Commands, href: reference/commands.md }
+    - { name: Command line, href: cli.md }
     - { name: Metrics, href: metrics.md }
     - { name: JSON output, href: json-output.md }
     - { name: Glossary, href: reference/glossary.md }

@@ -5,20 +5,15 @@ using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;
 
-/// <summary>
-/// Generates the tables of <c>docs/configuration.md</c> from the schema of the settings. The text above them is written by hand.
-/// </summary>
+/// <summary>Generates the tables of <c>docs/configuration.md</c> from the schema of the settings.</summary>
 internal static class ConfigurationPage
 {
-    private const string Marker = "<!-- Generated below this line: ConfigurationPageTests. -->\n";
-
     // Nothing exists there, so the defaults do not depend on the machine.
     private const string Root = "/ROOT";
 
-    public static string Update(string page, IEnumerable<SettingDefinition> settings)
+    public static string Generate(IEnumerable<SettingDefinition> settings)
     {
-        int end = page.IndexOf(Marker, StringComparison.Ordinal);
-        var text = new StringBuilder(end < 0 ? page : page[..end]).Append(Marker);
+        var text = new StringBuilder();
         foreach (IGrouping<string, SettingDefinition> section in settings.GroupBy(s => s.Section))
         {
             text.Append(

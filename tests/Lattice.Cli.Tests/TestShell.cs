@@ -12,12 +12,8 @@ internal sealed class TestShell : IDisposable
 
     public TestFolder Root { get; } = new();
 
-    /// <summary>Returns the output of a command that succeeds.</summary>
-    public async Task<(string Output, string Errors)> RunAsync(params string[] arguments)
-    {
-        _output.GetStringBuilder().Clear();
-        _errors.GetStringBuilder().Clear();
-        var shell = new Shell
+    public Shell Create() =>
+        new()
         {
             Out = _output,
             Error = _errors,
@@ -26,8 +22,14 @@ internal sealed class TestShell : IDisposable
             IsTerminal = false,
             Paths = new LatticePaths(Root.Path),
         };
+
+    /// <summary>Returns the output of a command that succeeds.</summary>
+    public async Task<(string Output, string Errors)> RunAsync(params string[] arguments)
+    {
+        _output.GetStringBuilder().Clear();
+        _errors.GetStringBuilder().Clear();
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false, Error = _errors };
-        int exitCode = await LatticeCommand.Create(shell).Parse(arguments).InvokeAsync(invocation);
+        int exitCode = await LatticeCommand.Create(Create()).Parse(arguments).InvokeAsync(invocation);
         Assert.True(exitCode == 0, $"{string.Join(' ', arguments)}: {_errors}");
         return (_output.ToString(), _errors.ToString());
     }
