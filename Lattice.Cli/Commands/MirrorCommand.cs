@@ -88,11 +88,7 @@ internal sealed class MirrorCommand(Shell shell)
         (IMirrorSource source, MirrorTarget target) = Choose(call);
         var log = new MirrorLog(shell.Error);
         log.NoteWaiting($"Mirroring the {source.Name} into {target.Name}.");
-        if ((await call.Client.ScanPageAsync(ChangeBatch.RangeOf(source), limit: 1, cancellation: cancellation)).Records is [])
-        {
-            log.Write($"The {source.Name} has no records yet. Check its spelling with 'lattice grains list' or 'lattice scan'.");
-        }
-
+        await WarnIfEmptyAsync(call, source, log, cancellation);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task reporting = log.ReportAsync(call.Client, call.Parsed.GetValue(_name) ?? target.Name, ending.Token);
         try
@@ -115,11 +111,20 @@ internal sealed class MirrorCommand(Shell shell)
     private async Task<int> VerifyAsync(DataInvocation call, CancellationToken cancellation)
     {
         (IMirrorSource source, MirrorTarget target) = Choose(call);
+        await WarnIfEmptyAsync(call, source, new MirrorLog(shell.Error), cancellation);
         MirrorStatus status = await new MirrorRun(call.Client, source, target, new MirrorLog(TextWriter.Null), cancellation).VerifyAsync();
         string? key = status.Difference is { } different ? ByteText.Escape(different) : null;
         var report = new MirrorVerificationReport(status.Heartbeat.Differences, key, status.Heartbeat.KeptAsBytes);
         shell.Out.WriteLine(call.Json ? JsonSerializer.Serialize(report, CliJson.Lines.MirrorVerificationReport) : TextOf(report));
         return report.Differences == 0 ? ExitCodes.Success : ExitCodes.Negative;
+    }
+
+    private static async Task WarnIfEmptyAsync(DataInvocation call, IMirrorSource source, MirrorLog log, CancellationToken cancellation)
+    {
+        if ((await call.Client.ScanPageAsync(ChangeBatch.RangeOf(source), limit: 1, cancellation: cancellation)).Records is [])
+        {
+            log.Write($"The {source.Name} has no records yet. Check its spelling with 'lattice grains list' or 'lattice scan'.");
+        }
     }
 
     private static string TextOf(MirrorVerificationReport report)

@@ -40,6 +40,15 @@ internal sealed class MirrorSchema(MirrorDatabase database)
         return isComplete;
     }
 
+    /// <summary>No write notices that a view was dropped.</summary>
+    public async Task CreateMissingViewsAsync()
+    {
+        foreach (TableId id in _tables.Keys.ToList())
+        {
+            await CreateAsync(id);
+        }
+    }
+
     /// <summary>Returns null if no record of this table was written yet.</summary>
     public MirrorTable? Find(TableId id) => _tables.GetValueOrDefault(Resolve(id));
 

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Npgsql;
 
 namespace Lattice.Cli.Mirror;
 
@@ -34,20 +35,22 @@ internal sealed class MirrorTable(MirrorDatabase database, TableShape shape, str
         }
     }
 
-    public Task<ChangedRows> WriteAsync(IReadOnlyList<object?[]> rows) =>
-        ChangeAsync(
-            $"""
-            insert into {Name} ({List(shape.Columns)})
-            select * from {Unnest(shape.Columns, first: 1)} as given ({List(shape.Columns)})
-            where not exists (
-                select from {Name} stored
-                where ({List(shape.PrimaryKey, "stored.")}) = ({List(shape.PrimaryKey, "given.")})
-                and ({List(shape.Columns, "stored.")}) is not distinct from ({List(shape.Columns, "given.")}))
-            on conflict ({List(shape.PrimaryKey)}) do update set ({List(shape.Columns)}) = ({List(shape.Columns, "excluded.")})
-            returning key
-            """,
-            shape.ToArrays(shape.Columns, rows)
-        );
+    /// <exception cref="InvalidDataException">An index, constraint or trigger of the user refuses a row.</exception>
+    public async Task<ChangedRows> WriteAsync(IReadOnlyList<object?[]> rows)
+    {
+        try
+        {
+            return await UpsertAsync(rows);
+        }
+        catch (PostgresException e) when (e.SqlState[..2] is "22" or "23" or "54" or "P0")
+        {
+            throw new InvalidDataException(
+                $"PostgreSQL refuses a row of {Name}: {e.MessageText} ({e.SqlState}). "
+                    + "Drop or change the index, constraint or trigger that was added to this table.",
+                e
+            );
+        }
+    }
 
     /// <summary>Deletes the rows of some records, except those that the records have now.</summary>
     public Task<ChangedRows> DeleteOthersAsync(IEnumerable<byte[]> keys, IReadOnlyList<object?[]> rows) =>
@@ -98,6 +101,21 @@ internal sealed class MirrorTable(MirrorDatabase database, TableShape shape, str
 
     /// <summary>No table has a colon in its name.</summary>
     private string Index(string purpose) => $"\"{relation}:{purpose}\"";
+
+    private Task<ChangedRows> UpsertAsync(IReadOnlyList<object?[]> rows) =>
+        ChangeAsync(
+            $"""
+            insert into {Name} ({List(shape.Columns)})
+            select * from {Unnest(shape.Columns, first: 1)} as given ({List(shape.Columns)})
+            where not exists (
+                select from {Name} stored
+                where ({List(shape.PrimaryKey, "stored.")}) = ({List(shape.PrimaryKey, "given.")})
+                and ({List(shape.Columns, "stored.")}) is not distinct from ({List(shape.Columns, "given.")}))
+            on conflict ({List(shape.PrimaryKey)}) do update set ({List(shape.Columns)}) = ({List(shape.Columns, "excluded.")})
+            returning key
+            """,
+            shape.ToArrays(shape.Columns, rows)
+        );
 
     private Task<ChangedRows> DeleteOthersAsync(string scope, object[] ofScope, IReadOnlyList<object?[]> rows, string counted) =>
         ChangeAsync(

@@ -173,6 +173,7 @@ internal sealed class MirrorWriter(
 
         if (verification.Scan.HasEnded)
         {
+            await _schema.CreateMissingViewsAsync();
             await CountKeptAsBytesAsync();
             (_status, _verification) = (await _row.EndVerificationAsync(verification.Began), null);
         }

@@ -39,6 +39,9 @@ internal sealed class StatusRow(MirrorDatabase database)
 
     private readonly string _table = database.Quote(Relation);
 
+    // As this session has last read or written it.
+    private string? _position;
+
     public Task<bool> ExistsAsync() => database.HasAsync(Relation);
 
     /// <summary>Creates the schema and the row, unless they exist.</summary>
@@ -72,6 +75,7 @@ internal sealed class StatusRow(MirrorDatabase database)
     public async Task<MirrorStatus> RequireSameAsync(IMirrorSource source, ulong cluster)
     {
         MirrorStatus status = await ReadOneAsync($"select {Fields} from {_table}");
+        _position = status.Position?.ToString();
         string? other =
             status.Format > Format ? "a mirror of a later version of Lattice"
             : status.Heartbeat.Source != Jsonb.Text(source.Name) ? $"the mirror of the {status.Heartbeat.Source}"
@@ -85,14 +89,29 @@ internal sealed class StatusRow(MirrorDatabase database)
             );
     }
 
-    public Task<MirrorStatus> BeginCopyAsync() => UpdateAsync("copying = true, position = null");
+    public Task<MirrorStatus> BeginCopyAsync()
+    {
+        _position = null;
+        return UpdateAsync("copying = true, position = null");
+    }
 
     /// <param name="position">Where the changes continue.</param>
     /// <param name="lag">The tables have all writes that are older. Null: that time is unchanged.</param>
-    public Task<MirrorStatus> AdvanceAsync(WatchToken position, TimeSpan? lag) =>
-        lag is { } known
-            ? UpdateAsync("copying = false, position = $1, complete_until = clock_timestamp() - $2", position.ToString(), known)
-            : UpdateAsync("position = $1", position.ToString());
+    /// <exception cref="InvalidDataException">The tables are no longer those that this session has written.</exception>
+    public async Task<MirrorStatus> AdvanceAsync(WatchToken position, TimeSpan? lag)
+    {
+        if ((await ReadOneAsync($"select {Fields} from {_table} for update")).Position?.ToString() != _position)
+        {
+            throw new InvalidDataException($"The position in {_table} has changed, as after a restore. The mirror continues from there.");
+        }
+
+        _position = position.ToString();
+        return await (
+            lag is { } known
+                ? UpdateAsync("copying = false, position = $1, complete_until = clock_timestamp() - $2", _position, known)
+                : UpdateAsync("position = $1", _position)
+        );
+    }
 
     public Task<MirrorStatus> SetKeptAsBytesAsync(long rows) => UpdateAsync("kept_as_bytes = $1", rows);
 

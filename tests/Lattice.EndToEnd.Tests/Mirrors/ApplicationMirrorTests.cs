@@ -157,7 +157,13 @@ public sealed class ApplicationMirrorTests(PrivatePostgreSql server) : IClassFix
         );
         Assert.Equal("1\t-\t1\n2\t-\t2\n3\t-\t3\n4\t-\t4\n5\t-\t5\n", cluster.Succeed("grains", "show", "shop", "points/a}b"));
         Assert.Equal("points/a}b\tevents\n", cluster.Succeed("grains", "list", "shop", "points"));
+        mirror.Query("drop view shop.events");
         mirror.Verify().AssertSucceeded();
+        Assert.Equal("5", mirror.Query("select count(*) from shop.events"));
+
+        mirror.Query("alter table shop.cart_2 add check (grain_key <> 'refused')");
+        await WriteAsync("shop/state/cart/cart/refused", "1");
+        Eventually.Holds(() => mirror.Log, log => log.Contains("refuses a row of", StringComparison.Ordinal), TestMirror.Timeout);
 
         Task WriteAsync(string key, string json, bool compresses = false)
         {

@@ -138,6 +138,30 @@ public sealed class MirrorFaultTests(PrivatePostgreSql server) : IClassFixture<P
     }
 
     [Fact]
+    public async Task Tables_that_are_restored_under_a_running_mirror_get_the_later_changes_again()
+    {
+        using TestCluster cluster = Started(new TestCluster(nodes: 1, shards: 1));
+        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        await client.PutAsync($"{Prefix}deleted", "1");
+        using var mirror = new TestMirror(server, cluster, "--prefix", Prefix);
+        mirror.Start();
+        mirror.WaitUntilComplete("bank");
+        mirror.Verify().AssertSucceeded();
+        mirror.Query("create table saved_rows as table bank.records; create table saved_status as table bank.mirror_status");
+        await client.DeleteAsync($"{Prefix}deleted");
+        await client.PutAsync($"{Prefix}new", "2");
+        mirror.WaitUntilComplete("bank");
+
+        mirror.Query(
+            "delete from bank.mirror_status; insert into bank.mirror_status table saved_status; "
+                + "delete from bank.records; insert into bank.records table saved_rows"
+        );
+
+        mirror.WaitUntilComplete("bank");
+        Assert.Equal("new", mirror.Query("select name from bank.records"));
+    }
+
+    [Fact]
     public async Task Rows_that_were_changed_by_hand_are_repaired_and_reported()
     {
         using TestCluster cluster = Started(new TestCluster(nodes: 1, shards: 2));
