@@ -12,7 +12,7 @@ internal static class JsonValues
 {
     public const string NeedsReflection = "Pass a JsonTypeInfo from a source-generated context.";
 
-    /// <summary>Also stores public fields, such as those of a tuple, and reads properties with a private setter.</summary>
+    /// <summary>Also stores public fields, such as those of a tuple, and reads properties with a private setter or none.</summary>
     public static JsonSerializerOptions ByReflection
     {
         [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
@@ -69,14 +69,22 @@ internal static class JsonValues
         }
     }
 
+    [RequiresUnreferencedCode(NeedsReflection)]
     private static void UsePrivateSetters(JsonTypeInfo type)
     {
         foreach (JsonPropertyInfo member in type.Properties)
         {
-            if (member is { Set: null, Get: not null, AttributeProvider: PropertyInfo { SetMethod: not null } property })
+            if (member is { Set: null, Get: not null, AssociatedParameter: null, AttributeProvider: PropertyInfo property })
             {
-                member.Set = property.SetValue;
+                member.Set = property.SetMethod is null ? FindFieldSetter(property) : property.SetValue;
             }
         }
     }
+
+    /// <summary>Returns null for a computed property.</summary>
+    [RequiresUnreferencedCode(NeedsReflection)]
+    private static Action<object, object?>? FindFieldSetter(PropertyInfo property) =>
+        property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } backing
+            ? backing.SetValue
+            : null;
 }

@@ -39,6 +39,18 @@ public sealed class TypedValuesTests
     }
 
     [Fact]
+    public async Task A_list_without_a_setter_survives_an_update()
+    {
+        var bags = new LatticeValues<Bag>(_client, "bags/");
+        await bags.PutAsync("a", new Bag { Items = { "tea" } });
+
+        Bag updated = await bags.UpdateAsync("a", bag => bag!);
+
+        Assert.Equal(["note", "tea"], updated.Items);
+        Assert.Equal("""{"Items":["note","tea"],"Count":2}""", (await _client.GetAsync("bags/a"))!.Text);
+    }
+
+    [Fact]
     public async Task An_update_keeps_what_another_program_has_stored()
     {
         await _client.PutAsync("visitors/a", """{"visits":7,"friend":{"Visits":1,"Age":3},"Phone":"0123"}""");
@@ -80,6 +92,13 @@ public sealed class TypedValuesTests
         Assert.Equal([1, 2, 3, 9], scanned);
         Assert.Equal("b/4", (await _stock.WatchPrefixAsync("b/", mark.Token).FirstAsync()).Key);
         Assert.Equal([4, null, 0], (await _stock.GetManyAsync(["c/1", "none", "a/1"])).Select(found => found?.Value));
+    }
+
+    private sealed class Bag
+    {
+        public List<string> Items { get; } = ["note"];
+
+        public int Count => Items.Count;
     }
 
     private sealed class Visitor
