@@ -86,14 +86,14 @@ internal sealed class OpenArchive : IDisposable
     /// <exception cref="ArchiveException">The cluster has not written to this archive.</exception>
     public async Task<RestoreOptions> AddWithdrawalsAsync(RestoreOptions options, string? cluster) =>
         (await ListAllAsync()).Find(range => $"{range.Timeline.Header.ClusterId:x16}" == cluster) is { } own
-            ? options.With(await ArchivedWithdrawals.ReadAsync(Root, own.Timeline.Header.ClusterId))
+            ? (await ReadWithdrawalsAsync(own.Timeline.Header.ClusterId)).Aggregate(options, (all, found) => all.With(found))
             : throw new ArchiveException($"{Address} is not the archive of the cluster that has written this backup. Nothing was changed.");
 
     /// <summary>Returns the erasures of all clusters that have written to the archive.</summary>
     public async Task<Erasure[]> ReadErasuresAsync()
     {
         IEnumerable<ulong> clusters = (await ListAllAsync()).Select(range => range.Timeline.Header.ClusterId).Distinct();
-        ArchivedWithdrawals[] found = await Task.WhenAll(clusters.Select(cluster => ArchivedWithdrawals.ReadAsync(Root, cluster)));
+        IEnumerable<ArchivedWithdrawals> found = (await Task.WhenAll(clusters.Select(ReadWithdrawalsAsync))).SelectMany(each => each);
         return [.. found.SelectMany(each => each.List?.ListErasures() ?? []).Select(erasure => new Erasure(erasure.Hash, erasure.AtMs))];
     }
 
@@ -156,6 +156,11 @@ internal sealed class OpenArchive : IDisposable
     {
         ArchiveKeys keys = encrypts ? _keys.Value : ArchiveKeys.None;
         using RestoredState state = await RestoreAsync(moment);
+        if (file is not null)
+        {
+            await RequireNoErasedDataAsync(state, moment.AtMs);
+        }
+
         StateExport.Write(_shell, state, BackupManifest.Of(state), file ?? Exported, Cancellation, keys);
         return ReplayReport.Of(state);
     }
@@ -185,6 +190,23 @@ internal sealed class OpenArchive : IDisposable
             _progress.Done();
         }
     }
+
+    /// <summary>A file would outlive the archive's copy of such data, and does not know the erasure.</summary>
+    private async Task RequireNoErasedDataAsync(RestoredState state, ulong atMs)
+    {
+        ErasedData erased = new ErasureFilter(await ReadErasuresAsync()).After(atMs);
+        IEnumerable<RecordOwner?> owners = state.Records([]).Select(found => RecordOwner.Of(found.Key.Span, found.Record.Value.Span));
+        if (!erased.IsEmpty && owners.Any(owner => owner?.Kind != OwnedKind.Activation && erased.Contains(owner)))
+        {
+            throw new ArchiveException(
+                "Nothing was exported, because that moment has data of grains that were erased since. Export a later one. "
+                    + "Or restore it with 'lattice restore --copy', which leaves them out, and back up the copy."
+            );
+        }
+    }
+
+    private Task<List<ArchivedWithdrawals>> ReadWithdrawalsAsync(ulong cluster) =>
+        new LaterWithdrawals(_shell, () => _keys.Value, cluster, Cancellation).ReadAsync(Root);
 
     private void Warn(string message)
     {

@@ -77,8 +77,12 @@ internal sealed class EraseCommand(Shell shell)
             {
                 throw new CommandFailedException(
                     ExitCodes.Negative,
-                    $"The grain '{Line(grain)}' has no data. Nothing was erased. Give the id as 'lattice grains list' prints it: a Guid "
-                        + "has no hyphens, and case matters. If the id is right, add --allow-empty, which also keeps it out of restores."
+                    $"The grain '{Line(grain)}' has no data. Nothing was erased. "
+                        + (
+                            DescribeEscapes(grain)
+                            ?? "Give the id as 'lattice grains list' prints it: a Guid has no hyphens, and case matters. "
+                                + "If the id is right, add --allow-empty, which also keeps it out of restores."
+                        )
                 );
             }
         }
@@ -161,17 +165,13 @@ internal sealed class EraseCommand(Shell shell)
             throw new CommandFailedException(ExitCodes.Negative, Line(e.Message), e);
         }
 
-        async Task AskSiloAsync(ReleaseRequest release)
+        async Task AskSiloAsync(SiloRequest request)
         {
-            var requests = new SiloRequests(call.Client, plan.Service, TimeProvider.System);
-            if (await requests.AskAsync(new SiloRequest(Release: release), cancellation) is not { Error: null } and var answer)
+            if (await new SiloRequests(call.Client, plan.Service, TimeProvider.System).TryReleaseAsync(request, cancellation) is { } cause)
             {
                 throw new CommandFailedException(
                     ExitCodes.Unavailable,
-                    "The records are deleted, but a silo may still have the grains in its memory. Repeat the command. "
-                        + Line(
-                            answer?.Error ?? "No silo has answered. A killed one counts for 30 s, and one of version 0.6.0 never answers."
-                        )
+                    $"The records are deleted, but a silo may still have the grains in its memory. Repeat the command. {Line(cause)}"
                 );
             }
         }

@@ -27,6 +27,12 @@ internal sealed class GrainArguments
     public static string Line(params string[] columns) =>
         string.Join('\t', columns.Select(text => ByteText.Escape(Encoding.UTF8.GetBytes(text))));
 
+    /// <summary>Returns advice for an unknown id that may have been copied from the output of <see cref="Line"/>.</summary>
+    public static string? DescribeEscapes(string id) =>
+        id.Contains('\\', StringComparison.Ordinal)
+            ? "The commands print a backslash twice, and control characters as escapes. Give the id as your application has it."
+            : null;
+
     /// <exception cref="CommandFailedException">The id has another form.</exception>
     public (string Service, string Type, string Key, string? Name) Parse(ParseResult parsed)
     {
@@ -50,7 +56,7 @@ internal sealed class GrainArguments
             .ToListAsync(cancellation);
         if (found.Count == 0)
         {
-            throw NotFound($"The grain '{Line($"{type}/{key}")}' has no stored state.");
+            throw NotFound($"The grain '{Line($"{type}/{key}")}' has no stored state. {DescribeEscapes(key)}".TrimEnd());
         }
 
         if (found.DistinctBy(reader => reader.Group.State).Count() > 1)

@@ -50,7 +50,7 @@ internal static class SiloCommands
                 shell.Out.WriteLine(
                     call.Json ? (GrainReport.Of(group, key) with { Revision = answer.Revision }).ToJson() : $"revision {answer.Revision}"
                 );
-                if (answer.Warning is { } warning)
+                if ((answer.Warning ?? await ReleaseInAllSetsAsync(call, group, key, cancellation)) is { } warning)
                 {
                     shell.Error.WriteLine($"lattice: {Line(warning)}");
                 }
@@ -110,6 +110,27 @@ internal static class SiloCommands
             },
             DataOptions.Json
         );
+    }
+
+    /// <summary>The silo of an edit reaches only the activation in its own set. Returns a warning if another one may be left.</summary>
+    private static async Task<string?> ReleaseInAllSetsAsync(
+        DataInvocation call,
+        StateGroup group,
+        string key,
+        CancellationToken cancellation
+    )
+    {
+        AnnouncedSilo[] silos = await new LayoutRecords(call.Client, group.Service).ReadSilosAsync(cancellation);
+        string[] sets = [.. silos.Select(silo => silo.Cluster).Distinct()];
+        if (sets.Length < 2)
+        {
+            return null;
+        }
+
+        var requests = new SiloRequests(call.Client, group.Service, TimeProvider.System);
+        var release = new SiloRequest(Release: new ReleaseRequest([], [], [$"{group.Type}/{key}"]));
+        string?[] causes = await Task.WhenAll(sets.Select(set => requests.TryReleaseAsync(release with { Set = set }, cancellation)));
+        return causes.OfType<string>().FirstOrDefault() is { } cause ? $"{EditRequest.StillActive} {cause}" : null;
     }
 
     /// <summary>An editor may have saved the state as UTF-16, or with a byte order mark.</summary>

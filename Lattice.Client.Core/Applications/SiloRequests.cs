@@ -5,7 +5,10 @@ using Lattice.Grains.Requests;
 namespace Lattice.Client.Core.Applications;
 
 /// <summary>Replaces a state, if it has this revision.</summary>
-internal sealed record EditRequest(string Name, string Type, string Key, ulong Revision, byte[] State);
+internal sealed record EditRequest(string Name, string Type, string Key, ulong Revision, byte[] State)
+{
+    public const string StillActive = "The state is stored, but an active grain may answer from its former one until its next write fails.";
+}
 
 /// <summary>Looks a value up in an index. Without one, it compares the index with the states.</summary>
 internal sealed record IndexRequest(string Storage, string Class, string Name, string? Value, int Limit);
@@ -17,7 +20,11 @@ internal sealed record IndexRequest(string Storage, string Class, string Name, s
 internal sealed record ReleaseRequest(string[] Subscribers, string[] Subscriptions, string[] Deactivated);
 
 /// <summary>Work that needs the classes of an application. It has one of the parts.</summary>
-internal sealed record SiloRequest(EditRequest? Edit = null, IndexRequest? Index = null, ReleaseRequest? Release = null);
+internal sealed record SiloRequest(EditRequest? Edit = null, IndexRequest? Index = null, ReleaseRequest? Release = null)
+{
+    /// <summary>The <c>ClusterId</c> of the silos that may take it; null: any.</summary>
+    public string? Set { get; init; }
+}
 
 /// <summary>The members of <c>IndexCheck</c>.</summary>
 internal sealed record IndexCheckReport(long States, long Missing, long Stale, long Duplicates);
@@ -79,6 +86,12 @@ internal sealed class SiloRequests(ILatticeClient client, string service, TimePr
 
         throw new LatticeException("The silo that took the request has ended without an answer. It may have done the work.");
     }
+
+    /// <summary>Returns why the silos may still have the grains in their memory; null if they have released them.</summary>
+    public async Task<string?> TryReleaseAsync(SiloRequest request, CancellationToken cancellation) =>
+        await AskAsync(request, cancellation).ConfigureAwait(false) is { } answer
+            ? answer.Error
+            : $"No silo of '{request.Set}' has answered. A killed one counts for 30 s, and one of version 0.6.0 never answers.";
 
     /// <summary>Returns the keys and contents of the requests that wait.</summary>
     public async Task<List<(byte[] Key, SiloRequest Request)>> FindAsync(CancellationToken cancellation)

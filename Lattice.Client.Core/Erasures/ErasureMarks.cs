@@ -69,15 +69,17 @@ internal sealed class ErasureMarks(ILatticeClient client, string service)
         await client.ExecuteAsync(end, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>After a restore of an earlier moment, the grain is not closed again.</summary>
-    public async Task NoteDoneAsync(Erasure erasure, CancellationToken cancellation)
+    /// <summary>After a restore of an earlier moment, the grain is closed for the rest of its hour.</summary>
+    public async Task NoteDoneAsync(Erasure erasure, DateTimeOffset now, CancellationToken cancellation)
     {
         (byte[] closed, byte[] value) = (Key(_closed, erasure.Hash), Encode(erasure.AtMs));
         Operation done = Operation.Put(Key(_done, erasure.Hash), value);
         var end = new Command([Condition.Exists(closed)], [done, Operation.Put(closed, value, ClosedTime)]);
         if ((await client.ExecuteAsync(end, cancellation).ConfigureAwait(false)).Status != CommandStatus.Done)
         {
-            await client.ExecuteAsync(new Command([], [done]), cancellation).ConfigureAwait(false);
+            TimeSpan age = now - DateTimeOffset.FromUnixTimeMilliseconds((long)erasure.AtMs);
+            Operation[] closing = age.Duration() < ClosedTime ? [Operation.Put(closed, value, ClosedTime - age.Duration())] : [];
+            await client.ExecuteAsync(new Command([], [done, .. closing]), cancellation).ConfigureAwait(false);
         }
     }
 

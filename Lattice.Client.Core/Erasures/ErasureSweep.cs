@@ -31,7 +31,7 @@ internal sealed class ErasureSweep(ILatticeClient client, string service, Erased
     public IAsyncEnumerable<ErasedRecord> FindAsync(CancellationToken cancellation)
     {
         IEnumerable<KeyRange> byKeys = (ofGrains ?? Folders.OfGrains.Select(RangeOf)).Concat(
-            ((string[])[Folders.StateParts, Folders.Reminders]).Select(RangeOf)
+            ((string[])[Folders.StateParts, Folders.Durable, Folders.Reminders]).Select(RangeOf)
         );
         IEnumerable<KeyRange> byValues = ((string[])[Folders.Indexes, Folders.UniqueIndexes, Folders.Streams, Folders.Moved]).Select(
             RangeOf

@@ -10,9 +10,9 @@ namespace Lattice.Client.Core.Erasures;
 /// <summary>Carries out an <see cref="ErasurePlan"/>. <c>docs/internals/erasure.md</c> has the reasons for the order.</summary>
 /// <param name="client">The client.</param>
 /// <param name="plan">The plan.</param>
-/// <param name="askSilo">Has a running silo do a part of the work.</param>
+/// <param name="askSilo">Has a running silo of a set do a part of the work.</param>
 /// <param name="time">Measures the wait for the silos.</param>
-internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func<ReleaseRequest, Task> askSilo, TimeProvider time)
+internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func<SiloRequest, Task> askSilo, TimeProvider time)
 {
     private static readonly TimeSpan SiloDelay = SiloRequests.Interval + TimeSpan.FromSeconds(1);
 
@@ -30,22 +30,31 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
     public async Task<Dictionary<string, long>> RunAsync(CancellationToken cancellation)
     {
         AnnouncedSilo[] silos = await new LayoutRecords(client, plan.Service).ReadSilosAsync(cancellation).ConfigureAwait(false);
+        string[] sets = [.. silos.Select(silo => silo.Cluster).Distinct()];
         Erasure[] erasures = await CloseAndWithdrawAsync(hasSilos: silos.Length > 0, cancellation).ConfigureAwait(false);
 
         // A silo that fails here must not keep the records from being deleted. Its failure is reported at the end.
-        Task unsubscribed = AskAsync(new ReleaseRequest(plan.Grains, [.. SubscriptionsOf(areShared: true)], Deactivated: []));
+        Task unsubscribed = AskAsync(sets.Take(1), new ReleaseRequest(plan.Grains, [.. SubscriptionsOf(areShared: true)], Deactivated: []));
         await unsubscribed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var sweep = new ErasureSweep(client, plan.Service, plan.Erased, plan.Ranges);
         var removed = (await sweep.RemoveAsync(cancellation).ConfigureAwait(false)).ToDictionary();
         await (silos is [] ? sweep.RemoveActivationsAsync(cancellation) : Task.CompletedTask).ConfigureAwait(false);
         await Task.WhenAll(erasures.Select(erasure => _marks.NoteDeletedAsync(erasure, cancellation))).ConfigureAwait(false);
         await unsubscribed.ConfigureAwait(false);
-        await AskAsync(new ReleaseRequest([], [], [.. plan.Grains, .. SubscriptionsOf(areShared: false)])).ConfigureAwait(false);
+
+        // Each set of silos has activations of its own. A further one also has the former subscriptions in its memory.
+        string[] released = [.. plan.Grains, .. SubscriptionsOf(areShared: false)];
+        await Task.WhenAll(
+                AskAsync(sets.Take(1), new ReleaseRequest([], [], released)),
+                AskAsync(sets.Skip(1), new ReleaseRequest([], [], [.. released, .. SubscriptionsOf(areShared: true)]))
+            )
+            .ConfigureAwait(false);
 
         removed[OwnedKind.Subscriptions] = plan.Subscriptions.Count;
         return Describe(removed);
 
-        Task AskAsync(ReleaseRequest request) => silos is [] || request is (_, [], []) ? Task.CompletedTask : askSilo(request);
+        Task AskAsync(IEnumerable<string> asked, ReleaseRequest request) =>
+            request is (_, [], []) ? Task.CompletedTask : Task.WhenAll(asked.Select(set => askSilo(new(Release: request) { Set = set })));
     }
 
     /// <summary>Returns the ids of the grains in which Orleans keeps them.</summary>

@@ -62,6 +62,11 @@ internal sealed record RecordOwner(string Service, OwnedKind Kind, string? Grain
             Folders.States => new(service, OwnedKind.State, After(1, rest)),
             Folders.StateParts => new StateParts(RecordKey.Prefix(service, folder)).FirstKeyOf(key) is { } first ? Of(first, []) : null,
             Folders.Journals => new(service, OwnedKind.Journal, InBraces(rest)),
+            Folders.Durable when rest.Split('/', 3) is [_, "heads", var id] => new(service, OwnedKind.Journal, id),
+            Folders.Durable when rest.Split('/', 3) is [_, "segments", var head] && head.LastIndexOf('}') is > 0 and var close => Of(
+                Encoding.UTF8.GetBytes(head[1..close]),
+                value: []
+            ),
             Folders.Transactions => new(service, OwnedKind.TransactionalState, InBraces(rest)),
             Folders.Reminders => new(service, OwnedKind.Reminder, After(2, rest)),
             Folders.Directory => new(

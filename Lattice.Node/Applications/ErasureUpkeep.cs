@@ -169,7 +169,7 @@ internal sealed partial class ErasureUpkeep(
         }
 
         var marks = new ErasureMarks(client.Value, service);
-        await Task.WhenAll(erasures.Select(erasure => marks.NoteDoneAsync(erasure, stopping)));
+        await Task.WhenAll(erasures.Select(erasure => marks.NoteDoneAsync(erasure, _time.GetUtcNow(), stopping)));
         if (records > 0)
         {
             LogRemoved(records, service);

@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.Erasures;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Storage;
@@ -15,6 +16,8 @@ public sealed class LatticeErasure
 
     internal LatticeErasure(IServiceProvider services) => _services = services;
 
+    private ClusterOptions Cluster => _services.GetRequiredService<IOptions<ClusterOptions>>().Value;
+
     /// <summary>
     /// Removes all data of up to 100 grains, and deactivates them. No restore brings it back. The grains can store nothing for an hour.
     /// After any failure, call it again.
@@ -30,15 +33,14 @@ public sealed class LatticeErasure
         CancellationToken cancellation = default
     )
     {
-        string service = _services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
         string[] ids = [.. grains.Select(grain => $"{grain}").Distinct()];
         StreamName[] names = [.. streams.Select(stream => StreamName.Parse($"{stream}")!)];
         List<GrainErasure> erasures = [];
         foreach (LatticeProviderOptions cluster in DataClusters.Of(_services))
         {
             ILatticeClient client = await _services.GetRequiredService<ProviderClients>().GetAsync(cluster).ConfigureAwait(false);
-            ErasurePlan plan = await ErasurePlan.MakeAsync(client, service, ids, names, cancellation).ConfigureAwait(false);
-            erasures.Add(new GrainErasure(client, plan, new GrainRelease(_services).RunAsync, TimeProvider.System));
+            ErasurePlan plan = await ErasurePlan.MakeAsync(client, Cluster.ServiceId, ids, names, cancellation).ConfigureAwait(false);
+            erasures.Add(new GrainErasure(client, plan, request => ReleaseAsync(client, request, cancellation), TimeProvider.System));
         }
 
         Dictionary<string, long>[] removed = await Task.WhenAll(erasures.Select(erasure => erasure.RunAsync(cancellation)))
@@ -47,5 +49,20 @@ public sealed class LatticeErasure
             .SelectMany(kinds => kinds)
             .AggregateBy(kind => kind.Key, 0L, (sum, kind) => sum + kind.Value, StringComparer.Ordinal)
             .ToDictionary(StringComparer.Ordinal);
+    }
+
+    private async Task ReleaseAsync(ILatticeClient client, SiloRequest request, CancellationToken cancellation)
+    {
+        if (request.Set == Cluster.ClusterId)
+        {
+            await new GrainRelease(_services).RunAsync(request.Release!).ConfigureAwait(false);
+            return;
+        }
+
+        var requests = new SiloRequests(client, Cluster.ServiceId, TimeProvider.System);
+        if (await requests.TryReleaseAsync(request, cancellation).ConfigureAwait(false) is { } cause)
+        {
+            throw new LatticeException($"The records are deleted, but another set of silos may still have the grains in memory. {cause}");
+        }
     }
 }

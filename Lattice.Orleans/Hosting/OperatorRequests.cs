@@ -24,6 +24,7 @@ internal sealed class OperatorRequests(IServiceProvider services, ILogger<Operat
     private readonly List<LatticeProviderOptions> _clusters = DataClusters.Of(services);
     private readonly ProviderClients _clients = services.GetRequiredService<ProviderClients>();
     private readonly string _service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+    private readonly string _set = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
 
     protected override async Task<TimeSpan> StepAsync(CancellationToken cancellation)
     {
@@ -59,7 +60,7 @@ internal sealed class OperatorRequests(IServiceProvider services, ILogger<Operat
     {
         foreach ((byte[] key, SiloRequest request) in await requests.FindAsync(cancellation).ConfigureAwait(false))
         {
-            if (_running.Count < MaxRunning && FindWork(cluster, request, cancellation) is { } found)
+            if (_running.Count < MaxRunning && (request.Set ?? _set) == _set && FindWork(cluster, request, cancellation) is { } found)
             {
                 _running.Add(requests.AnswerAsync(key, () => AnswerFailureAsync(found), cancellation));
             }

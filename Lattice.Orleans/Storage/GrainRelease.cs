@@ -24,13 +24,24 @@ internal sealed class GrainRelease(IServiceProvider services)
     {
         IGrainFactory grains = services.GetRequiredService<IGrainFactory>();
         IGrainManagementExtension grain = grains.GetGrain<IGrainManagementExtension>(id);
-        if (await grains.GetGrain<IManagementGrain>(0).GetActivationAddress(grain).ConfigureAwait(false) is not null)
+        if (HasClass(id.Type) && await grains.GetGrain<IManagementGrain>(0).GetActivationAddress(grain).ConfigureAwait(false) is not null)
         {
             Task deactivated = grain.DeactivateOnIdle().AsTask();
             TaskWaits.Observe(deactivated);
             await deactivated.WaitAtMostAsync(LongestWait, TimeProvider.System).ConfigureAwait(false);
             await (deactivated.IsCompleted ? deactivated : Task.CompletedTask).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The data of a class may outlive it, and another set of silos may be another version.</summary>
+    private bool HasClass(GrainType type)
+    {
+        GrainType declared = GenericGrainType.TryParse(type, out GenericGrainType generic)
+            ? generic.GetUnconstructedGrainType().GrainType
+            : type;
+        return services
+            .GetRequiredService<IClusterManifestProvider>()
+            .Current.AllGrainManifests.Any(silo => silo.Grains.ContainsKey(declared));
     }
 
     /// <summary>Orleans then also tells the stream's agents. The key of its grain is <c>PROVIDER/NAMESPACE/KEY</c>.</summary>

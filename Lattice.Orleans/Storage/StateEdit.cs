@@ -45,32 +45,44 @@ internal abstract class StateEdit
         bool IsKept(string path) => kept?.Objects.Any(next => next.Kept?.Has(path[(path.LastIndexOf('/') + 1)..]) == true) == true;
     }
 
-    /// <summary>The items of a list share their paths, because a set may change their order.</summary>
-    private static HashSet<string> PathsIn(ReadOnlyMemory<byte> state)
+    /// <summary>The serializer guesses what a text such as <c>02.01.1990</c> means for a date.</summary>
+    private static void RequireSameTexts(ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> given, ReadOnlyMemory<byte> written)
     {
-        var paths = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-        if (PlainJson.Of(state).Json is { } json)
+        if (TextsIn(given).Except(TextsIn(stored)).Except(TextsIn(written)).Take(1).ToArray() is [var changed])
         {
-            Add(JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = PlainJson.MaxDepth }), path: "");
+            throw new InvalidOperationException(
+                $"The member {changed.Path} would not be stored as '{changed.Text}'. Write it in the form that 'grains show' prints, "
+                    + $"such as 1990-01-02T00:00:00 for a date. {Unchanged}"
+            );
         }
 
-        return paths;
+        static IEnumerable<(string Path, string? Text)> TextsIn(ReadOnlyMemory<byte> state) =>
+            from found in ValuesIn(state)
+            where found.Value.ValueKind == JsonValueKind.String
+            select (found.Path.ToLowerInvariant(), found.Value.GetString());
+    }
 
-        void Add(JsonElement value, string path)
+    private static HashSet<string> PathsIn(ReadOnlyMemory<byte> state) =>
+        new(ValuesIn(state).Select(found => found.Path).Where(path => path.Length > 0), StringComparer.OrdinalIgnoreCase);
+
+    private static IEnumerable<(string Path, JsonElement Value)> ValuesIn(ReadOnlyMemory<byte> state) =>
+        PlainJson.Of(state).Json is { } json
+            ? ValuesIn(JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = PlainJson.MaxDepth }), path: "")
+            : [];
+
+    /// <summary>The items of a list share their paths, because a set may change their order.</summary>
+    private static IEnumerable<(string Path, JsonElement Value)> ValuesIn(JsonElement value, string path)
+    {
+        IEnumerable<(string, JsonElement)> inner = value.ValueKind switch
         {
-            if (value.ValueKind == JsonValueKind.Array)
-            {
-                value.EnumerateArray().ToList().ForEach(item => Add(item, path));
-            }
-            else if (value.ValueKind == JsonValueKind.Object)
-            {
-                foreach (JsonProperty member in value.EnumerateObject().Where(member => !Metadata.IsName(member.Name)))
-                {
-                    paths.Add($"{path}/{member.Name}");
-                    Add(member.Value, $"{path}/{member.Name}");
-                }
-            }
-        }
+            JsonValueKind.Array => value.EnumerateArray().SelectMany(item => ValuesIn(item, path)),
+            JsonValueKind.Object => value
+                .EnumerateObject()
+                .Where(member => !Metadata.IsName(member.Name))
+                .SelectMany(member => ValuesIn(member.Value, $"{path}/{member.Name}")),
+            _ => [],
+        };
+        return inner.Prepend((path, value));
     }
 
     private sealed class Typed<T>(LatticeGrainStorage storage, IServiceProvider services) : StateEdit
@@ -87,7 +99,9 @@ internal abstract class StateEdit
             }
 
             (T state, StateObjects? kept) = await ReadAsync(request.State, cancellation).ConfigureAwait(false);
-            RequireSameMembers(before, request.State, storage.States.Serializer.WriteChecked(state, id.Grain, kept).Bytes.ToMemory(), kept);
+            ReadOnlyMemory<byte> written = storage.States.Serializer.WriteChecked(state, id.Grain, kept).Bytes.ToMemory();
+            RequireSameMembers(before, request.State, written, kept);
+            RequireSameTexts(before, request.State, written);
             var holder = new GrainState<T>(state, KeptByETag.Attach(StateETag.Of(stored.Record), kept)!) { RecordExists = true };
             await storage.WriteStateAsync(id.Name, id.Grain, holder, cancellation).ConfigureAwait(false);
             return new SiloAnswer(
@@ -126,7 +140,7 @@ internal abstract class StateEdit
             }
             catch (Exception e)
             {
-                return $"The state is stored, but an active grain may answer from its former one until its next write fails. {e.Message}";
+                return $"{EditRequest.StillActive} {e.Message}";
             }
         }
     }

@@ -67,6 +67,7 @@ public sealed class GrainDataTests(LatticeFixture lattice)
             exact.Replace("\"Amount\":5,", "", StringComparison.Ordinal),
             """{"Customer":"bob","Code":null,"Amount":5,"Note":"","Amuont":6}""",
             """{"Customer":"bob"}""",
+            """{"Customer":"bob","Code":null,"Amount":"006","Note":""}""",
             "null",
         ];
 

@@ -46,6 +46,8 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
             AssertRefused("the number 255 is ledger/FF", "ledger/255");
             AssertRefused("'ledger/FF' has no data", "ledger/255", "--numbers", "decimal");
             AssertRefused("'biling/bob' has no data", "customer/bob", "biling/bob", "--keep-streams");
+            AssertRefused("print a backslash twice", @"customer/CORP\\nina");
+            cluster.Succeed("grains", "erase", "shop", "removed/class", "--allow-empty", "--yes");
             Assert.Equal("1|1|1", CountRows(mirror));
 
             string report = cluster.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
@@ -76,6 +78,10 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         cluster.WaitForArchive(DateTimeOffset.UtcNow);
         Assert.Equal("", cluster.Run("archive", "history", $"shop/state/profile/{Ada}").Output);
         Assert.Contains("Bob Street", cluster.Succeed("grains", "history", "shop", "customer/bob"), StringComparison.Ordinal);
+
+        string[] export = ["archive", "export", _folder.File("export"), "--at"];
+        Assert.Contains("were erased since", cluster.Run([.. export, moment]).Errors, StringComparison.Ordinal);
+        cluster.Succeed([.. export, "latest"]);
 
         // The late calls have activated her grain in silos that are killed now.
         cluster.Succeed("delete", "--prefix", "shop/directory/", "--yes");
@@ -122,6 +128,14 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         sites.East.Succeed("admin", "promote", "--yes", "--at", before);
 
         await AssertOnlyAdaIsGoneAsync(sites.East);
+        Assert.NotEqual("", sites.East.Succeed("scan", "shop/{erasures}/closed/"));
+
+        // The former primary's archive does not list a later erasure. The restored announcement of a silo may delay that.
+        string[] history = ["grains", "history", "shop", "customer/bob", "--from", sites.TargetOf("west"), "--key-file", sites.KeyFile];
+        Assert.Contains("Bob Street", sites.East.Succeed(history), StringComparison.Ordinal);
+        string[] erase = ["grains", "erase", "shop", "customer/bob", "--keep-streams", "--yes"];
+        Eventually.Holds(() => sites.East.Run(erase).ExitCode, code => code == 0, ArchiveCommands.Deadline, sites.East.Logs);
+        Eventually.Holds(() => sites.East.Run(history), shown => shown is { Output: "", ExitCode: 1 }, ArchiveCommands.Deadline);
     }
 
     [Fact]
