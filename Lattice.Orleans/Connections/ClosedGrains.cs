@@ -20,23 +20,23 @@ internal sealed class ClosedGrains
         _erased = erased.Hashes.SetEquals(_erased.Hashes) ? _erased : erased;
     }
 
+    /// <summary>Returns why a record of a grain's data must not be written; null if it may.</summary>
+    public string? FindRefusal(ReadOnlySpan<byte> key) => _closed.IsEmpty ? null : FindRefusal(RecordOwner.Of(key, value: []));
+
     /// <summary>
     /// Only the data of a grain itself is refused. Events share their commands with those of other streams, and Orleans' agents would stop
-    /// their queue for a stream at which they cannot register.
+    /// their queue for a stream at which they cannot register. A transactional state decides by itself, because other grains wait for it.
     /// </summary>
     /// <exception cref="InvalidOperationException">The record is one of an erased grain.</exception>
     public void RequireOpen(ReadOnlySpan<byte> key)
     {
         if (
             !_closed.IsEmpty
-            && RecordOwner.Of(key, value: []) is { Kind: not OwnedKind.Activation, Grain: { } grain } owner
-            && _closed.ContainsGrain(owner.Service, grain)
+            && RecordOwner.Of(key, value: []) is { Kind: not (OwnedKind.Activation or OwnedKind.TransactionalState) } owner
+            && FindRefusal(owner) is { } refusal
         )
         {
-            string reason = _erased.ContainsGrain(owner.Service, grain)
-                ? "is erased, and can store nothing for an hour"
-                : "is about to be erased. If that command was interrupted, its data is still there, and it can write again in a minute";
-            throw new InvalidOperationException($"This grain of the type '{grain.Split('/')[0]}' {reason}. Nothing was written.");
+            throw new InvalidOperationException(refusal);
         }
     }
 
@@ -47,5 +47,18 @@ internal sealed class ClosedGrains
         {
             RequireOpen(write.Key.Span);
         }
+    }
+
+    private string? FindRefusal(RecordOwner? owner)
+    {
+        if (owner is not { Grain: { } grain } || !_closed.ContainsGrain(owner.Service, grain))
+        {
+            return null;
+        }
+
+        string reason = _erased.ContainsGrain(owner.Service, grain)
+            ? "is erased, and can store nothing for an hour"
+            : "is about to be erased. If that command was interrupted, its data is still there, and it can write again in a minute";
+        return $"This grain of the type '{grain.Split('/')[0]}' {reason}. Nothing was written.";
     }
 }

@@ -8,6 +8,7 @@ using Lattice.Orleans.Json;
 using Lattice.Orleans.Serializers;
 using Lattice.Protocol.Threading;
 using Orleans.Storage;
+using Orleans.Transactions;
 using Orleans.Transactions.Abstractions;
 
 namespace Lattice.Orleans.Transactions;
@@ -70,6 +71,13 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
 
         while (true)
         {
+            // An erased grain still has to answer the participants of its transactions. Without a header, it accepts no late store.
+            if (stored is null && clients.Closed.FindRefusal(_headerKey) is not null)
+            {
+                (_header, _revision, _etag) = (ReadOnlyMemory<byte>.Empty, 0, null);
+                return ResponseOf(new TransactionHeader(), []);
+            }
+
             // An empty header: loaded, but never stored.
             CompareAndSetResult fence = await lattice
                 .CompareAndSetAsync(
@@ -124,6 +132,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
             throw new InconsistentStateException("The ETag is not that of the loaded state. Nothing was stored.", _etag, expectedETag);
         }
 
+        RequireOpen(header, metadata, prepares: statesToPrepare is [_, ..]);
         _classes.Clear();
 
         // Encodes everything before the first await, because the caller continues to change the metadata.
@@ -158,6 +167,34 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
         _header = commands[^1][0].Value;
         _etag = ETag.Of(header.Version + 1);
         return _etag;
+    }
+
+    /// <summary>During its erasure, a grain only ends what was decided before.</summary>
+    /// <exception cref="InvalidOperationException">The store has further work.</exception>
+    private void RequireOpen(TransactionHeader header, TransactionalStateMetaData metadata, bool prepares)
+    {
+        if (clients.Closed.FindRefusal(_headerKey) is not { } refusal)
+        {
+            return;
+        }
+
+        var decisions = metadata.CommitRecords.ExceptBy(header.Metadata.CommitRecords.Keys, commit => commit.Key).ToList();
+        if (prepares || decisions.Count > 0 || _revision == 0)
+        {
+            _header = null;
+            decisions.ForEach(commit => CancelOthers(commit.Key, commit.Value));
+            throw new InvalidOperationException(refusal);
+        }
+    }
+
+    /// <summary>Orleans takes the outcome of a failed store for unknown. The other grains would be locked until they ask, a minute later.</summary>
+    private void CancelOthers(Guid transaction, CommitRecord refused)
+    {
+        foreach (ParticipantId other in refused.WriteParticipants.Where(participant => participant.Reference.GrainId != grain))
+        {
+            ITransactionalResourceExtension state = other.Reference.AsReference<ITransactionalResourceExtension>();
+            TaskWaits.Observe(state.Cancel(other.Name, transaction, refused.Timestamp, TransactionalStatus.PresumedAbort));
+        }
     }
 
     /// <summary>Returns the operations of each command. The first one writes the header.</summary>

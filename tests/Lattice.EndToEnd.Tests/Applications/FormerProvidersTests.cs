@@ -37,7 +37,9 @@ public sealed class FormerProvidersTests(ITestOutputHelper output)
         output.WriteLine($"{claims}\n{transactions}\n{application.Output}");
         Assert.Equal(
             ["complete", "complete"],
-            shown.GetProperty("indexes").EnumerateArray().Select(index => $"{index.GetProperty("phase")}")
+            from index in shown.GetProperty("indexes").EnumerateArray()
+            where index.GetProperty("type").GetString() == "Claim"
+            select $"{index.GetProperty("phase")}"
         );
 
         async Task RollAsync(string program)
