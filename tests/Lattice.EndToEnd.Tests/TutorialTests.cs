@@ -38,6 +38,10 @@ public sealed partial class TutorialTests : IDisposable
             {
                 Shell(tool, code).AssertSucceeded();
             }
+            else if (code.StartsWith("dotnet add", StringComparison.Ordinal))
+            {
+                Shell(tool, $"cd '{Project}'; CHECKOUT='{Repository.Root}'\n{code}").AssertSucceeded();
+            }
             else if (FileName().Match(before) is { Success: true } file)
             {
                 StopShop();
@@ -57,7 +61,9 @@ public sealed partial class TutorialTests : IDisposable
         }
 
         string sample = Path.Combine(Repository.Root, "samples", "Shop");
-        Assert.All(Directory.GetFiles(sample, "*.cs"), file => Assert.Equal(File.ReadAllText(file), _files[Path.GetFileName(file)]));
+        Assert.All(Directory.GetFiles(sample, "*.cs"), file =>
+            Assert.Equal(File.ReadAllText(file), File.ReadAllText(Path.Combine(Project, Path.GetFileName(file))))
+        );
     }
 
     private static string WaitForGateways(LongProcess cluster)
