@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.Grains.Requests;
 
 namespace Lattice.EndToEnd.Tests;
 
@@ -144,9 +146,9 @@ public sealed class ApplicationsCommandTests
         using var cluster = new TestCluster(nodes: 1, shards: 2);
         using var folder = new TestFolder();
         await using LatticeClient client = await StartAsync(cluster);
-        await client.PutAsync("shop/state/items/cart/ann", "old");
+        await StoreStateAsync(client, "old");
         cluster.Run("backup", "--cluster", folder.File("backup.tar.gz")).AssertSucceeded();
-        await client.PutAsync("shop/state/items/cart/ann", "new");
+        await StoreStateAsync(client, "new");
 
         Task<ProcessResult> refused = Task.Run(() => Restore());
         await Eventually.HoldsAsync(RenewAsync, hasEnded => hasEnded, TimeSpan.FromMinutes(1), "the command ends");
@@ -156,7 +158,7 @@ public sealed class ApplicationsCommandTests
         Assert.Equal((0, "old"), (Restore("--force").ExitCode, await ReadStateAsync()));
 
         // The silo is killed.
-        await client.PutAsync("shop/state/items/cart/ann", "new");
+        await StoreStateAsync(client, "new");
         await client.PutAsync(Silo, Announcement, TimeSpan.FromSeconds(5));
         Assert.Equal((0, "old"), (Restore().ExitCode, await ReadStateAsync()));
         Assert.Null(await client.GetAsync(Silo));
@@ -173,6 +175,10 @@ public sealed class ApplicationsCommandTests
         }
     }
 
+    /// <summary>The state has an index, so only a command can write it, as the provider does.</summary>
+    private static Task<CommandResult> StoreStateAsync(LatticeClient client, string state) =>
+        client.ExecuteAsync(new Command([], [Operation.Put("shop/state/items/cart/ann"u8.ToArray(), Encoding.UTF8.GetBytes(state))]));
+
     private static async Task StoreProvidersRecordsAsync(LatticeClient client)
     {
         await client.PutAsync(StreamsOfSilo, """{"format":1,"application":"Shop"}""");
@@ -188,7 +194,7 @@ public sealed class ApplicationsCommandTests
             "shop/streams/{events/1}/errors/0000000000000000001",
             """{"at":"2026-01-02T00:00:00Z","stream":"news/1","subscriber":"mail/1","error":"<b>No paper</b>"}"""
         );
-        await client.PutAsync("shop/state/items/cart/ann", "{}");
+        await StoreStateAsync(client, "{}");
         await client.PutAsync("shop/reminders/0000abcd/daily/cart/ann", "{}");
     }
 

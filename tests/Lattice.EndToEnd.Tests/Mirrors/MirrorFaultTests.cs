@@ -186,6 +186,10 @@ public sealed class MirrorFaultTests(PrivatePostgreSql server) : IClassFixture<P
             TestMirror.Timeout
         );
         await Eventually.HoldsAsync(() => cluster.MetricsOfAsync(1), HasDifferences, TestMirror.Timeout, "the metric of the mirror");
+        string metrics = await cluster.MetricsOfAsync(1);
+        Assert.All(["lag_seconds", "match_age_seconds", "rows_as_bytes"], name =>
+            Assert.Contains($"# TYPE lattice_mirror_{name} gauge", metrics, StringComparison.Ordinal)
+        );
 
         // Without a writer, the command does its work.
         running.Terminate();
