@@ -187,7 +187,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
         }
     }
 
-    /// <summary>Orleans takes the outcome of a failed store for unknown. The other grains would be locked until they ask, a minute later.</summary>
+    /// <summary>After a failed store, Orleans leaves the other grains locked until they ask, a minute later.</summary>
     private void CancelOthers(Guid transaction, CommitRecord refused)
     {
         foreach (ParticipantId other in refused.WriteParticipants.Where(participant => participant.Reference.GrainId != grain))

@@ -1,4 +1,3 @@
-using Lattice.Client;
 using Lattice.Client.Core.GrainData;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
