@@ -224,16 +224,24 @@ internal static class RestoreCommand
     private static void PrintMembers(Shell shell, NodeSettings settings, IReadOnlyList<int> members)
     {
         shell.Out.WriteLine(
-            $"Members when the backup was taken: {Names(members)}. If you restore the whole cluster, start all of them: "
-                + "it has a leader only then."
+            $"Members at that moment: {Names(members)}. If you restore the whole cluster, start all of them: it has a leader only then."
         );
+        if (!members.Contains(settings.Node))
+        {
+            shell.Out.WriteLine(
+                $"Node {settings.Node} was not among them. If the cluster runs, add the node with 'lattice admin add-node'. "
+                    + "To continue on other nodes, stop the cluster, and restore each new node with --new-members."
+            );
+            return;
+        }
+
         int[] gone = [.. members.Except(settings.Cluster.Peers.Select(p => p.Id))];
         if (gone.Length > 0)
         {
             shell.Out.WriteLine(
                 $"{settings.File} does not list {Names(gone)}. If the whole cluster is restored without "
-                    + $"{(gone.Length == 1 ? "it" : "them")}, start the others, force an election with 'lattice admin "
-                    + $"transfer-leadership {settings.Node}', and remove the missing nodes with "
+                    + $"{(gone.Length == 1 ? "it" : "them")}, make sure that no other node runs, start these, "
+                    + $"force an election with 'lattice admin transfer-leadership {settings.Node}', and remove the missing nodes with "
                     + $"{string.Join(" and ", gone.Select(n => $"'lattice admin remove-node {n}'"))}. "
                     + "Or restore all nodes again with --new-members."
             );

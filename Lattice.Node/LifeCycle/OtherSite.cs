@@ -56,7 +56,7 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
             );
         }
 
-        if (options.NewMembers && own is not null && !new RestoreChecks(settings, new PhysicalDisk(), options).HasIdentity)
+        if (own is not null && await WouldReplaceClusterAsync(options))
         {
             await RequireFormerNodesStoppedAsync();
         }
@@ -122,7 +122,12 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
         }
     }
 
-    /// <summary>New nodes with the name and the archive of a running cluster would stop it. Its operator probably means a copy.</summary>
+    /// <summary>A node that has lost its disk joins its running peers. Any other node without data begins a cluster of its own.</summary>
+    private async Task<bool> WouldReplaceClusterAsync(RestoreOptions options) =>
+        !new RestoreChecks(settings, new PhysicalDisk(), options).HasIdentity
+        && (options.NewMembers || !await RunningCluster.HasRunningPeerAsync(settings, cancellation));
+
+    /// <summary>New nodes would take the archive and the standby from a running cluster. Their operator probably means a copy.</summary>
     private async Task RequireFormerNodesStoppedAsync()
     {
         string target = settings.Archive.Target;

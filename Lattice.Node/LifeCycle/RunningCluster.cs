@@ -1,5 +1,7 @@
+using System.Net.Sockets;
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.LifeCycle;
@@ -8,6 +10,7 @@ namespace Lattice.Node.LifeCycle;
 public static class RunningCluster
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Nodes with different moments would have parts of a transaction, unless each stores all groups.</summary>
     /// <exception cref="RestoreException">The timeline no longer ends at <paramref name="endMs"/>.</exception>
@@ -21,6 +24,14 @@ public static class RunningCluster
                     + $"node. Stop all its nodes first, or give each node the same time, such as --at '{Moment.Text(endMs)}'."
             );
         }
+    }
+
+    internal static async Task<bool> HasRunningPeerAsync(NodeSettings settings, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(ConnectTimeout);
+        IEnumerable<PeerSettings> others = settings.Cluster.Peers.Where(peer => peer.Id != settings.Node);
+        return (await Task.WhenAll(others.Select(peer => AcceptsAsync(peer, deadline.Token)))).Contains(true);
     }
 
     /// <summary>Returns whether the end of an archive moves, before it is as old as the longest silence of a running cluster.</summary>
@@ -40,5 +51,20 @@ public static class RunningCluster
         }
 
         return true;
+    }
+
+    private static async Task<bool> AcceptsAsync(PeerSettings peer, CancellationToken cancellation)
+    {
+        (string host, int port) = HostPort.Parse(peer.Gateway);
+        using var client = new TcpClient();
+        try
+        {
+            await client.ConnectAsync(host, port, cancellation);
+            return true;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            return false;
+        }
     }
 }

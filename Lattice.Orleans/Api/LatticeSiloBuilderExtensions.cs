@@ -87,6 +87,7 @@ public static class LatticeSiloBuilderExtensions
         silo.Services.AddSerializer<LatticeTransactionalStateStorageOptions>();
         silo.Services.AddDataProvider<LatticeTransactionalStateStorageOptions>(name);
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, FailedPrepares>());
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, ErasedParticipants>());
         silo.Services.AddKeyedSingleton<ITransactionalStateStorageFactory>(name, static (services, key) =>
             ActivatorUtilities.CreateInstance<LatticeTransactionalStateStorageFactory>(
                 services,

@@ -23,6 +23,10 @@ internal sealed class ClosedGrains
     /// <summary>Returns why a record of a grain's data must not be written; null if it may.</summary>
     public string? FindRefusal(ReadOnlySpan<byte> key) => _closed.IsEmpty ? null : FindRefusal(RecordOwner.Of(key, value: []));
 
+    /// <summary>Returns why a grain must not write; null if it may.</summary>
+    public string? FindRefusal(string service, GrainId grain) =>
+        _closed.IsEmpty ? null : FindRefusal(new RecordOwner(service, OwnedKind.State, $"{grain}"));
+
     /// <summary>
     /// Only the data of a grain itself is refused. Events share their commands with those of other streams, and Orleans' agents would stop
     /// their queue for a stream at which they cannot register. A transactional state decides by itself, because other grains wait for it.

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Lattice.Core.Consensus;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
@@ -11,6 +12,23 @@ namespace Lattice.Cli.Tests;
 /// </summary>
 public sealed class JsonWordsTests
 {
+    [Fact]
+    public void Every_field_is_documented()
+    {
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "json-output.md"));
+        string[] fields =
+        [
+            .. from type in typeof(CliJson).GetProperties()
+            where type.PropertyType.IsAssignableTo(typeof(JsonTypeInfo))
+            from field in ((JsonTypeInfo)type.GetValue(CliJson.Lines)!).Properties
+            where field.Get is not null
+            select field.Name,
+        ];
+
+        Assert.Contains("keptAsBytes", fields);
+        Assert.Equal("", string.Join(' ', fields.Distinct().Where(name => !page.Contains($"`{name}`", StringComparison.Ordinal))));
+    }
+
     [Fact]
     public void A_status_has_the_documented_words()
     {

@@ -97,7 +97,7 @@ public sealed class BackupTests(ITestOutputHelper output)
             restored.AssertSucceeded();
         }
 
-        Assert.Contains("Members when the backup was taken: node 1, node 2, node 3.", restored.Output, StringComparison.Ordinal);
+        Assert.Contains("Members at that moment: node 1, node 2, node 3.", restored.Output, StringComparison.Ordinal);
         cluster.StartAll();
         foreach (string command in (string[])["admin transfer-leadership 2", "admin remove-node 3"])
         {

@@ -161,20 +161,29 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task While_the_archive_grows_a_restore_neither_takes_its_end_nor_replaces_its_cluster()
     {
-        using TestCluster cluster = Start(nodes: 1);
+        using TestCluster cluster = Start(nodes: 3);
         using var others = new TestCluster(nodes: 3, Settings(Target, _folder.File("key")), name: cluster.Name);
         using var copy = new TestCluster(nodes: 3);
         string[] copyEnd = ["restore", "1", "--copy", "--from", Target, "--key-file", _folder.File("key"), "--at", "latest"];
-        string[] replace = ["restore", "1", "--at", Text(DateTimeOffset.UtcNow), "--new-members"];
+        string[] replace = ["restore", "1", "--at", Text(DateTimeOffset.UtcNow)];
         cluster.WaitForArchive(DateTimeOffset.UtcNow);
-        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        LatticeClientOptions options = cluster.ClientOptions();
+        options.RequestTimeout = Deadline;
+        await using LatticeClient client = await LatticeClient.ConnectAsync(options);
         var load = new TransferLoad(client, 1);
 
         Assert.Contains("a cluster still writes to", others.Run(replace).Errors, StringComparison.Ordinal);
+        Assert.Contains("a cluster still writes to", others.Run([.. replace, "--new-members"]).Errors, StringComparison.Ordinal);
         Assert.Contains("another moment on each node", copy.Run(copyEnd).Errors, StringComparison.Ordinal);
 
-        await load.StopAsync();
+        // A node that has lost its disk replaces nothing.
         cluster[1].Kill();
+        Directory.Delete(cluster.DataOf(1), recursive: true);
+        cluster.Succeed(replace);
+
+        await load.StopAsync();
+        cluster[2].Kill();
+        cluster[3].Kill();
         copy.Succeed(copyEnd);
     }
 

@@ -1,6 +1,7 @@
 using Lattice.Client.Core.GrainData;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
+using Orleans.Transactions;
 
 namespace Lattice.Orleans.Tests.Consistency;
 
@@ -32,6 +33,7 @@ public sealed class ErasedManagerTests(LatticeFixture lattice)
 
         await Eventually.HoldsAsync(() => Record.ExceptionAsync(() => bob.PutAsync("own")), e => e is null, Timeout, "Bob can write");
         Assert.Contains("erased", $"{await Record.ExceptionAsync(() => ada.GiveAsync(bob, "late"))}", StringComparison.Ordinal);
+        await Assert.ThrowsAsync<OrleansTransactionAbortedException>(() => bob.GiveAsync(ada, "late"));
         Assert.Equal("own", await bob.GetAsync());
         Assert.Empty(await lattice.Client.ScanPrefixAsync($"{_service}/transactions/{{purse/purse/ada}}").ToListAsync());
     }
