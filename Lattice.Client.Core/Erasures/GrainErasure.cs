@@ -31,7 +31,8 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
     {
         AnnouncedSilo[] silos = await new LayoutRecords(client, plan.Service).ReadSilosAsync(cancellation).ConfigureAwait(false);
         string[] sets = [.. silos.Select(silo => silo.Cluster).Distinct()];
-        Erasure[] erasures = await CloseAndWithdrawAsync(hasSilos: silos.Length > 0, cancellation).ConfigureAwait(false);
+        EraseReply listed = await CloseAndWithdrawAsync(hasSilos: silos.Length > 0, cancellation).ConfigureAwait(false);
+        IEnumerable<Erasure> erasures = plan.Erased.Hashes.Select(hash => new Erasure(hash, listed.AtMs));
 
         // A silo that fails here must not keep the records from being deleted. Its failure is reported at the end.
         Task unsubscribed = AskAsync(sets.Take(1), new ReleaseRequest(plan.Grains, [.. SubscriptionsOf(areShared: true)], Deactivated: []));
@@ -51,7 +52,12 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
             .ConfigureAwait(false);
 
         removed[OwnedKind.Subscriptions] = plan.Subscriptions.Count;
-        return Describe(removed);
+        return listed.LacksArchive
+            ? throw new LatticeException(
+                "The records are deleted, but the archive has not stored the erasure. If all nodes were lost now, a restore would bring "
+                    + "the grains back. Repeat the erasure when 'lattice status' shows no failure of the archive."
+            )
+            : Describe(removed);
 
         Task AskAsync(IEnumerable<string> asked, ReleaseRequest request) =>
             request is (_, [], []) ? Task.CompletedTask : Task.WhenAll(asked.Select(set => askSilo(new(Release: request) { Set = set })));
@@ -65,7 +71,7 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
         where record is not null
         select $"{record.Type}/{record.Key}";
 
-    private async Task<Erasure[]> CloseAndWithdrawAsync(bool hasSilos, CancellationToken cancellation)
+    private async Task<EraseReply> CloseAndWithdrawAsync(bool hasSilos, CancellationToken cancellation)
     {
         string[] hashes = [.. plan.Erased.Hashes];
         try
@@ -88,7 +94,7 @@ internal sealed class GrainErasure(ILatticeClient client, ErasurePlan plan, Func
         }
 
         await Task.WhenAll(hashes.Select(hash => _marks.KeepClosedAsync(hash, cancellation))).ConfigureAwait(false);
-        return Array.ConvertAll(hashes, hash => new Erasure(hash, reply.AtMs));
+        return reply;
     }
 
     /// <summary>Other grains of a transaction would abort it if the grain that has decided it no longer knew its outcome.</summary>

@@ -29,7 +29,7 @@ internal sealed class ErasureWithdrawals(ReplicaHost host, NodeWithdrawals own, 
             )
         );
         await exchange.SaveEverywhereAsync();
-        return new EraseReply(atMs, Refusal: null);
+        return new EraseReply(atMs, Refusal: null, LacksArchive: !await exchange.TryArchiveAsync());
     }
 
     private string? FindRefusal(EraseArguments erasure)

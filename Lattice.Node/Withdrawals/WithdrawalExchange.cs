@@ -28,6 +28,8 @@ internal sealed partial class WithdrawalExchange(
     ILogger<WithdrawalExchange> logger
 ) : PeriodicService(Interval, background, logger), IRebuildParticipant
 {
+    private const int ArchiveAttempts = 3;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ArchiveTimeout = TimeSpan.FromSeconds(5);
@@ -54,6 +56,23 @@ internal sealed partial class WithdrawalExchange(
     /// each node that answers has it in its file by then.
     /// </summary>
     public Task SaveEverywhereAsync() => Task.WhenAll(SaveAsync(), AskAsync(members.Others()));
+
+    /// <summary>Returns whether the archive has all withdrawals of this node now, or there is no archive.</summary>
+    public async Task<bool> TryArchiveAsync()
+    {
+        bool isArchived = node.Archive is null;
+        await UseAsync(node.Archive, async root =>
+        {
+            // The archiver may take the same number for its object.
+            var publisher = new WithdrawalPublisher(own, root, host.Catalog.ClusterId, node.Archive!, time);
+            for (int attempt = 0; attempt < ArchiveAttempts && !isArchived; attempt++)
+            {
+                await publisher.TryPublishAsync();
+                isArchived = publisher.Failure is null;
+            }
+        });
+        return isArchived;
+    }
 
     /// <summary>Gives all nodes that answer the withdrawals that any of them or an archive has.</summary>
     public async Task BeforeForcedElectionAsync()

@@ -90,7 +90,7 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 /// <param name="Hashes">Name its erased grains and streams.</param>
 internal sealed record EraseArguments(string Service, string[] Hashes);
 
-internal sealed record EraseReply(ulong AtMs, string? Refusal);
+internal sealed record EraseReply(ulong AtMs, string? Refusal, bool LacksArchive = false);
 
 /// <summary>JSON of the arguments and results of calls, without reflection.</summary>
 [JsonSourceGenerationOptions(

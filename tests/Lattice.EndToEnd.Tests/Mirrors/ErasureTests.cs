@@ -48,6 +48,10 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
             AssertRefused("'biling/bob' has no data", "customer/bob", "biling/bob", "--keep-streams");
             AssertRefused("print a backslash twice", @"customer/CORP\\nina");
             cluster.Succeed("grains", "erase", "shop", "removed/class", "--allow-empty", "--yes");
+            string target = Target;
+            Directory.Move(target, target + ".away");
+            AssertRefused("the archive has not stored the erasure", "removed/class", "--allow-empty");
+            Directory.Move(target + ".away", target);
             Assert.Equal("1|1|1", CountRows(mirror));
 
             string report = cluster.Succeed("grains", "erase", "shop", Ada, Billing, "--yes");
