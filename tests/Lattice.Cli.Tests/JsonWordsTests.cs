@@ -26,7 +26,10 @@ public sealed class JsonWordsTests
         ];
 
         Assert.Contains("keptAsBytes", fields);
-        Assert.Equal("", string.Join(' ', fields.Distinct().Where(name => !page.Contains($"`{name}`", StringComparison.Ordinal))));
+
+        // Only the HTTP API has this field.
+        string[] missing = [.. fields.Except(["resultsLost"]).Where(name => !page.Contains($"`{name}`", StringComparison.Ordinal))];
+        Assert.True(missing is [], $"docs/json-output.md lacks these fields: {string.Join(", ", missing)}");
     }
 
     [Fact]

@@ -1,8 +1,8 @@
+using System.Security.Cryptography;
 using System.Text;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Import;
 using Lattice.Client;
-using Lattice.Client.Core.Erasures;
 
 namespace Lattice.Cli.Tests.Import;
 
@@ -53,8 +53,8 @@ public sealed class AbandonedImportTests
     public async Task An_erased_grain_does_not_return()
     {
         const string Key = "shop/state/cart/cart/ada";
-        var erasure = new Erasure(ErasedData.OfGrain("shop", "cart/ada"), AtMs: 1);
-        await new ErasureMarks(_client, "shop").NoteDoneAsync(erasure, DateTimeOffset.UtcNow, CancellationToken.None);
+        string hash = Convert.ToHexStringLower(SHA256.HashData("shop/grain/cart/ada"u8));
+        await _client.PutAsync($"shop/{{erasures}}/done/{hash}", "1");
 
         string list = await ImportAsync(new AbandonedWrite(Cluster, 5, IsNew: true), recreates: true, Key);
 
