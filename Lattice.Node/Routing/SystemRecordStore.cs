@@ -10,7 +10,7 @@ namespace Lattice.Node.Routing;
 /// <summary>Reads and writes records of the system group from any node, with optimistic concurrency control.</summary>
 internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, TimeProvider time) : ISystemRecordStore
 {
-    private const string Unavailable =
+    public const string Unavailable =
         "The system group has no leader that this node can reach, so nothing was changed. "
         + "'lattice status' shows which nodes are missing for a majority.";
     private const string Unknown =

@@ -142,7 +142,20 @@ internal sealed class TokenService(
             return obstacle;
         }
 
-        TokenRecord[] named = [.. (await ListAllAsync()).Where(t => t.Name == name)];
+        // The nodes that answer in time may all lag behind the record.
+        TokenRecord[] listed = await ListAllAsync();
+        if (await records.ReadAsync(SystemValue.TokensKey, ChangeTimeout) is not { } record)
+        {
+            return new TokenReply { Outcome = TokenOutcome.Unavailable, Message = SystemRecordStore.Unavailable };
+        }
+
+        TokenRecord[] named =
+        [
+            .. listed
+                .Concat(ClusterTokens.Decode(record.Value).All)
+                .Where(token => token.Name == name)
+                .GroupBy(token => token.Hash, (_, same) => same.Aggregate((one, other) => one.RestrictedBy(other))),
+        ];
         return named.Length == 0 ? NotFound($"token '{name}'")
             : named.All(t => t.RevokedAt is not null) ? new TokenReply { Outcome = TokenOutcome.WasRevoked }
             : await ChangeAsync($"token revoke {name}", who, known => known.WithRevoked(named, time.GetUtcNow()));

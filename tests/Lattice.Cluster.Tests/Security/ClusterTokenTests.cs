@@ -2,6 +2,7 @@ using Lattice.Client;
 using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
+using Lattice.Node.Tokens;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -89,6 +90,29 @@ public sealed class ClusterTokenTests : IAsyncDisposable
             Timeout,
             "the node whose file lists the token as valid refuses it"
         );
+    }
+
+    [Fact]
+    public async Task A_node_that_may_lag_behind_does_not_call_a_token_revoked()
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        string operatorToken = FileOf(1).Create("operator", LatticeRole.Admin, expires: null, now);
+        FileOf(1).Create("shop", LatticeRole.Write, expires: null, now);
+        await StartAsync(1, 2, 3);
+        await using LatticeClient client = await ConnectAsync(operatorToken);
+        await client.PutAsync("has", "a leader");
+        await client.Administration.RevokeTokenAsync("shop", "me");
+
+        // The others may have created a new token of that name since.
+        foreach (int other in (int[])[2, 3])
+        {
+            await _nodes[other].DisposeAsync();
+            _nodes.Remove(other);
+        }
+
+        TokenReply reply = await _nodes[1].Services.GetRequiredService<TokenService>().RevokeAsync("shop", "me");
+
+        Assert.Equal(TokenOutcome.Unavailable, reply.Outcome);
     }
 
     private TokenFile FileOf(int node) => new(_folder.File($"tokens-{node}.json"));
