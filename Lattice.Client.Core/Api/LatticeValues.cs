@@ -31,7 +31,7 @@ public sealed record ValueChange<T>(ChangeKind Kind, string Key, LatticeValue<T>
 
 /// <summary>
 /// Values of one type under a prefix, as JSON unless the application has another serializer. Thread-safe. A value that is not such JSON
-/// causes a <see cref="JsonException"/>.
+/// causes a <see cref="JsonException"/>, and a write that would lose a part of its value a <see cref="NotSupportedException"/>.
 /// </summary>
 /// <typeparam name="T">Type of the values.</typeparam>
 /// <param name="client">The client.</param>
@@ -58,6 +58,9 @@ public sealed class LatticeValues<T>(
 
     /// <summary>Stores JSON with a given serializer, usually from a source-generated context.</summary>
     public LatticeValues(ILatticeClient client, string prefix, JsonTypeInfo<T> json)
+        : this(JsonValues.WithoutLosses(json), client, prefix) { }
+
+    private LatticeValues(JsonTypeInfo<T> json, ILatticeClient client, string prefix)
         : this(
             client,
             prefix,
@@ -108,7 +111,7 @@ public sealed class LatticeValues<T>(
             byte[]? known = _isJson && present is not null ? serialize(before!) : null;
             T value = update(before);
             Expected expected = present is null ? Expected.Absent : Expected.Revision(present.Revision);
-            byte[] bytes = known is null ? serialize(value) : JsonValues.KeepUnknownMembers(present!.Value.Span, known, serialize(value));
+            byte[] bytes = known is null ? serialize(value) : UnknownMembers.Keep(present!.Value.Span, known, serialize(value));
             TimeSpan? lifetime =
                 timeToLive is null && present?.ExpiresAt is { } expiry
                     ? await _expiry.TimeUntilAsync(expiry, cancellation).ConfigureAwait(false)

@@ -1,6 +1,11 @@
+using System.Diagnostics;
+using System.Numerics;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
 namespace Lattice.Client.Tests;
 
-public sealed class TypedValuesTests
+public sealed partial class TypedValuesTests
 {
     private readonly InMemoryLatticeClient _client = new();
     private readonly LatticeValues<int> _stock;
@@ -92,6 +97,89 @@ public sealed class TypedValuesTests
         Assert.Equal([1, 2, 3, 9], scanned);
         Assert.Equal("b/4", (await _stock.WatchPrefixAsync("b/", mark.Token).FirstAsync()).Key);
         Assert.Equal([4, null, 0], (await _stock.GetManyAsync(["c/1", "none", "a/1"])).Select(found => found?.Value));
+    }
+
+    [Fact]
+    public async Task A_context_brings_back_fields_and_members_without_a_setter()
+    {
+        var values = new LatticeValues<Pair>(_client, "pairs/", Json.Default.Pair);
+        var pair = new Pair { Count = (1, 2), Visitor = new Visitor().Visit() };
+        pair.Bag.Items.Add("tea");
+
+        await values.PutAsync("a", pair);
+
+        Pair read = (await values.GetAsync("a"))!.Value;
+        Assert.Equal(((1, 2), 1, "note tea"), (read.Count, read.Visitor!.Visits, string.Join(' ', read.Bag.Items)));
+    }
+
+    [Fact]
+    public async Task A_value_that_would_not_come_back_is_refused()
+    {
+        await AssertRefusedAsync<Pair[]>([new Pair(), new NamedPair()], "[JsonDerivedType] for NamedPair", Json.Default.PairArray);
+        await AssertRefusedAsync(new BigInteger(7), "BigInteger would be read with other values", Json.Default.BigInteger);
+        await AssertRefusedAsync(new Stack<int>([1, 2]), "reverse order", Json.Default.StackInt32);
+        await AssertRefusedAsync(new Ledger().Add(7), "cannot be set: Entries", Json.Default.Ledger);
+
+        Assert.Empty(await _client.ScanAsync().ToArrayAsync());
+
+        async Task AssertRefusedAsync<T>(T value, string reason, JsonTypeInfo<T> json)
+        {
+            foreach (LatticeValues<T> values in (LatticeValues<T>[])[new(_client, "a/"), new(_client, "b/", json)])
+            {
+                NotSupportedException refusal = await Assert.ThrowsAsync<NotSupportedException>(() => values.PutAsync("key", value));
+                Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_declared_subclass_and_a_property_that_depends_on_the_time_are_stored()
+    {
+        var shapes = new LatticeValues<Shape>(_client, "shapes/");
+
+        await shapes.PutAsync("a", new Circle(Radius: 2));
+
+        Assert.Equal(new Circle(Radius: 2), (await shapes.GetAsync("a"))?.Value);
+    }
+
+    [JsonSerializable(typeof(Pair[]))]
+    [JsonSerializable(typeof(BigInteger))]
+    [JsonSerializable(typeof(Stack<int>))]
+    [JsonSerializable(typeof(Ledger))]
+    private sealed partial class Json : JsonSerializerContext;
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    private record Shape;
+
+    private sealed record Circle(int Radius) : Shape
+    {
+        public long Age => Stopwatch.GetTimestamp() - Radius;
+    }
+
+    private class Pair
+    {
+        public (int, int) Count { get; init; }
+
+        public Visitor? Visitor { get; init; }
+
+        public Bag Bag { get; } = new();
+    }
+
+    private sealed class NamedPair : Pair;
+
+    private sealed class Ledger
+    {
+        private readonly List<int> _entries = [];
+
+        public string Name { get; set; } = "";
+
+        public IReadOnlyList<int> Entries => _entries;
+
+        public Ledger Add(int entry)
+        {
+            _entries.Add(entry);
+            return this;
+        }
     }
 
     private sealed class Bag
