@@ -35,14 +35,14 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
         }
 
         await SuspendIndexesAsync(key, role);
-        await client.ExecuteAsync(new Command([], [Operation.Put(key, value, timeToLive)]));
+        await client.ExecuteAsync(new Command([], [Operation.Put(key, value, timeToLive)]) { KeepsIndexes = true });
     }
 
     /// <summary>Returns whether the record was written. Not for the positions of queues, which are merged with the present ones.</summary>
     public async Task<bool> CompareAndSetAsync(byte[] key, Expected expected, byte[] value, TimeSpan? timeToLive)
     {
         await SuspendIndexesAsync(key, ApplicationRecords.RoleOf(key, value));
-        var put = new Command([expected.Of(key)], [Operation.Put(key, value, timeToLive)]);
+        var put = new Command([expected.Of(key)], [Operation.Put(key, value, timeToLive)]) { KeepsIndexes = true };
         return (await client.ExecuteAsync(put)).Status == CommandStatus.Done;
     }
 

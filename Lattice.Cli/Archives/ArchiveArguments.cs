@@ -20,10 +20,12 @@ internal sealed class ArchiveArguments
     public Option<string?> Scratch { get; } =
         new("--scratch") { Description = "Folder for the replay. An interrupted restore continues from there", HelpName = "DIR" };
 
+    public Option<bool> AllowErased { get; } = CommonOptions.AllowErased("Go on although the list of later erasures is not at hand");
+
     public Option<ulong?> At { get; } = Time("--at", "The moment to restore from the archive, or 'latest'", allowsLatest: true);
 
     /// <summary>Those for a replay, without the time.</summary>
-    public Option[] All => [From, KeyFile, Timeline, Scratch];
+    public Option[] All => [From, KeyFile, Timeline, Scratch, AllowErased];
 
     public static Option<ulong?> Time(string name, string meaning, bool allowsLatest = false) =>
         new(name)
@@ -67,6 +69,7 @@ internal sealed class ArchiveArguments
         return new OpenArchive(shell, address, parsed.GetValue(KeyFile) ?? configured.KeyFile, cancellation)
         {
             IsConfigured = address.TrimEnd('/') == configured.Target.TrimEnd('/'),
+            AllowsErased = parsed.GetValue(AllowErased),
             OnlyTimeline = parsed.GetValue(Timeline),
             ScratchParent = parsed.GetValue(Scratch) ?? scratch ?? Path.GetTempPath(),
             IsResumable = parsed.GetValue(Scratch) is not null,

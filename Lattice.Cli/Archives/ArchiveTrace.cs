@@ -21,7 +21,9 @@ internal sealed class ArchiveTrace(Shell shell)
     public async Task<int> RunAsync(ParseResult parsed, OpenArchive source, Func<Timeline, ulong, Effect, bool> print, string unchanged)
     {
         (ulong sinceMs, ulong untilMs) = (parsed.GetValue(_since) ?? 0, parsed.GetValue(_until) ?? ulong.MaxValue);
-        var erasures = new ErasureFilter(await source.ReadErasuresAsync());
+        ArchivedErasures archived = await source.ReadErasuresAsync();
+        var erasures = new ErasureFilter(archived.Listed);
+        bool hasHidden = false;
         bool hasPrinted = false;
         ulong? tracedMs = null;
         foreach (TimelineRange range in await source.ListAsync())
@@ -54,7 +56,13 @@ internal sealed class ArchiveTrace(Shell shell)
             await shell.Error.WriteLineAsync($"lattice: The archive ends at {Moment.Text(lastMs)}. Later changes are not shown.");
         }
 
-        if (!hasPrinted)
+        if (hasHidden)
+        {
+            await shell.Error.WriteLineAsync(
+                $"lattice: {archived.Gap!.Reason} So changes of grains that may be erased are not shown. --allow-erased shows them."
+            );
+        }
+        else if (!hasPrinted)
         {
             await shell.Error.WriteLineAsync(
                 tracedMs is null
@@ -67,6 +75,12 @@ internal sealed class ArchiveTrace(Shell shell)
 
         bool IsErased(ulong timeMs, Effect effect)
         {
+            if (archived.IsUncertain(effect.Key.Span, timeMs))
+            {
+                hasHidden = true;
+                return true;
+            }
+
             // A delete reads only the beginning of a large value.
             StateRecord record = effect.After.Exists ? effect.After : effect.Before;
             ReadOnlyMemory<byte> value = record.IsWhole ? record.Value : default;

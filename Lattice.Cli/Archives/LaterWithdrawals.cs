@@ -14,7 +14,9 @@ internal sealed class LaterWithdrawals(Shell shell, Func<ArchiveKeys> keys, ulon
 
     private readonly List<ArchivedWithdrawals> _found = [];
 
-    /// <summary>Warns of a later archive that cannot be read. It may be lost, and must not prevent a restore.</summary>
+    /// <summary>Why the last list was not read; null if all were. It may be lost, which must not prevent a restore.</summary>
+    public string? Gap { get; private set; }
+
     public async Task<List<ArchivedWithdrawals>> ReadAsync(ArchiveRoot first)
     {
         TimelineHeader? seal = await AddAsync(first);
@@ -27,10 +29,7 @@ internal sealed class LaterWithdrawals(Shell shell, Func<ArchiveKeys> keys, ulon
             }
             catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
             {
-                await shell.Error.WriteLineAsync(
-                    $"lattice: A standby took over at {Moment.Text(promotedMs)}, and its archive was not read: {e.Message} "
-                        + "Grains that were erased since then may come back. Erase them again."
-                );
+                Gap = $"A standby took over at {Moment.Text(promotedMs)}, and its archive was not read: {e.Message}";
                 break;
             }
         }
@@ -55,8 +54,7 @@ internal sealed class LaterWithdrawals(Shell shell, Func<ArchiveKeys> keys, ulon
     {
         ArchivedWithdrawals listed = await ArchivedWithdrawals.ReadAsync(root, cluster);
         _found.Add(listed);
-        return listed is { List: null, Numbers: [_, ..] } && _found.Count > 1
-            ? throw new ArchiveException("The key file may lack its key.")
-            : (await SourceSurvey.TakeAsync(root)).Seal;
+        Gap ??= listed.Problem;
+        return (await SourceSurvey.TakeAsync(root)).Seal;
     }
 }

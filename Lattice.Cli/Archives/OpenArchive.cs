@@ -48,6 +48,9 @@ internal sealed class OpenArchive : IDisposable
     /// <summary>Whether it is the target in the configuration of a cluster.</summary>
     public bool IsConfigured { get; init; }
 
+    /// <summary>Whether the user accepts that erased grains may return.</summary>
+    public bool AllowsErased { get; init; }
+
     /// <summary>Null: any.</summary>
     public int? OnlyTimeline { get; init; }
 
@@ -84,17 +87,36 @@ internal sealed class OpenArchive : IDisposable
     public async Task<List<TimelineRange>> ListAllAsync() => _all ??= await TimelineRange.OfAllAsync(await Root.ListAsync(Warn));
 
     /// <exception cref="ArchiveException">The cluster has not written to this archive.</exception>
-    public async Task<RestoreOptions> AddWithdrawalsAsync(RestoreOptions options, string? cluster) =>
-        (await ListAllAsync()).Find(range => $"{range.Timeline.Header.ClusterId:x16}" == cluster) is { } own
-            ? (await ReadWithdrawalsAsync(own.Timeline.Header.ClusterId)).Aggregate(options, (all, found) => all.With(found))
-            : throw new ArchiveException($"{Address} is not the archive of the cluster that has written this backup. Nothing was changed.");
+    public async Task<RestoreOptions> AddWithdrawalsAsync(RestoreOptions options, string? cluster)
+    {
+        TimelineRange own = (await ListAllAsync()).Find(range => $"{range.Timeline.Header.ClusterId:x16}" == cluster)
+            ?? throw new ArchiveException(
+                $"{Address} is not the archive of the cluster that has written this backup. Nothing was changed."
+            );
+        (List<ArchivedWithdrawals> found, string? gap) = await ReadWithdrawalsAsync(own.Timeline.Header.ClusterId);
+        return found.Aggregate(options with { UnreadList = gap ?? options.UnreadList }, (all, listed) => all.With(listed));
+    }
 
     /// <summary>Returns the erasures of all clusters that have written to the archive.</summary>
-    public async Task<Erasure[]> ReadErasuresAsync()
+    public async Task<ArchivedErasures> ReadErasuresAsync()
     {
         IEnumerable<ulong> clusters = (await ListAllAsync()).Select(range => range.Timeline.Header.ClusterId).Distinct();
-        IEnumerable<ArchivedWithdrawals> found = (await Task.WhenAll(clusters.Select(ReadWithdrawalsAsync))).SelectMany(each => each);
-        return [.. found.SelectMany(each => each.List?.ListErasures() ?? []).Select(erasure => new Erasure(erasure.Hash, erasure.AtMs))];
+        (List<ArchivedWithdrawals> Found, string? Gap)[] read = await Task.WhenAll(clusters.Select(ReadWithdrawalsAsync));
+        WithdrawalList[] lists = [.. read.SelectMany(each => each.Found).Select(each => each.List).OfType<WithdrawalList>()];
+        Erasure[] listed = [.. lists.SelectMany(list => list.ListErasures()).Select(erasure => new Erasure(erasure.Hash, erasure.AtMs))];
+        return new ArchivedErasures(listed, AllowsErased ? null : FindGap());
+
+        ErasureGap? FindGap()
+        {
+            if (read.Select(each => each.Gap).OfType<string>().FirstOrDefault() is { } unread)
+            {
+                return new ErasureGap(unread, UntilMs: ulong.MaxValue);
+            }
+
+            return listed.Length > 0 && lists.Max(list => list.ForgottenUntil) is { } until
+                ? new ErasureGap($"The archive no longer lists the erasures until {Moment.Text(Moment.Of(until))}.", Moment.Of(until))
+                : null;
+        }
     }
 
     /// <param name="atMs">A time, or <see cref="TimeArgument.Latest"/>.</param>
@@ -194,7 +216,9 @@ internal sealed class OpenArchive : IDisposable
     /// <summary>A file would outlive the archive's copy of such data, and does not know the erasure.</summary>
     private async Task RequireNoErasedDataAsync(RestoredState state, ulong atMs)
     {
-        ErasedData erased = new ErasureFilter(await ReadErasuresAsync()).After(atMs);
+        ArchivedErasures erasures = await ReadErasuresAsync();
+        erasures.RequireCertain(state.Records([]).Select(found => found.Key), atMs);
+        ErasedData erased = new ErasureFilter(erasures.Listed).After(atMs);
         IEnumerable<RecordOwner?> owners = state.Records([]).Select(found => RecordOwner.Of(found.Key.Span, found.Record.Value.Span));
         if (!erased.IsEmpty && owners.Any(owner => owner?.Kind != OwnedKind.Activation && erased.Contains(owner)))
         {
@@ -205,8 +229,11 @@ internal sealed class OpenArchive : IDisposable
         }
     }
 
-    private Task<List<ArchivedWithdrawals>> ReadWithdrawalsAsync(ulong cluster) =>
-        new LaterWithdrawals(_shell, () => _keys.Value, cluster, Cancellation).ReadAsync(Root);
+    private async Task<(List<ArchivedWithdrawals> Found, string? Gap)> ReadWithdrawalsAsync(ulong cluster)
+    {
+        var later = new LaterWithdrawals(_shell, () => _keys.Value, cluster, Cancellation);
+        return (await later.ReadAsync(Root), later.Gap);
+    }
 
     private void Warn(string message)
     {

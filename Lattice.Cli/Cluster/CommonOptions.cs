@@ -37,6 +37,8 @@ internal static class CommonOptions
     /// <summary><c>--json</c>.</summary>
     public static Option<bool> Json() => new("--json") { Description = "Print JSON" };
 
+    public static Option<bool> AllowErased(string meaning) => new("--allow-erased") { Description = meaning };
+
     /// <summary><c>--key-base64</c>.</summary>
     public static Option<bool> KeyBase64() => new("--key-base64") { Description = "Keys on the command line are base64" };
 

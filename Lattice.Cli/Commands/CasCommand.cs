@@ -31,7 +31,6 @@ internal static class CasCommand
                     (_, { } text) => Expected.Value(Encoding.UTF8.GetBytes(text)),
                     _ => Expected.Absent,
                 };
-                await call.RequireNoIndexAsync([Grains.Requests.Operation.Put(target, bytes)], cancellation);
                 CompareAndSetResult outcome = await call.Client.CompareAndSetAsync(target, expected, bytes, cancellation: cancellation);
                 await PrintAsync(call, target, outcome);
                 return outcome.Succeeded ? ExitCodes.Success : ExitCodes.Negative;

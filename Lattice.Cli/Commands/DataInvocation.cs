@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Lattice.Client;
-using Lattice.Client.Core.Applications;
 using Lattice.Node.Settings;
 using Lattice.Silo.Records;
 
@@ -47,15 +46,6 @@ internal sealed record DataInvocation(Shell Shell, ParseResult Parsed, LatticeCl
                 $"The value on standard input is longer than {LargestValue} bytes, the maximum of every cluster (max_value_bytes). "
                     + "Nothing was written. Split it over several keys."
             );
-    }
-
-    /// <exception cref="CommandFailedException">An operation would make an index of an Orleans application wrong.</exception>
-    public async Task RequireNoIndexAsync(IEnumerable<Grains.Requests.Operation> operations, CancellationToken cancellation)
-    {
-        if (await IndexedStates.FindRefusalAsync(Client, operations, cancellation) is { } refusal)
-        {
-            throw new CommandFailedException(ExitCodes.Negative, refusal);
-        }
     }
 
     /// <summary>Prints a value unchanged. On a terminal, a newline follows.</summary>

@@ -67,13 +67,22 @@ internal sealed class EraseCommand(Shell shell)
             );
     }
 
+    /// <summary>Whether an id is how the commands print that of a grain with data.</summary>
+    private static async Task<bool> IsEscapedIdAsync(DataInvocation call, string service, string id, CancellationToken cancellation)
+    {
+        string meant = Unescape(id);
+        return meant != id && (await ErasurePlan.MakeAsync(call.Client, service, [meant], [], cancellation)).GrainsWithData.Count > 0;
+    }
+
     /// <summary>A misspelled id would otherwise be reported as erased.</summary>
     private async Task RequireDataAsync(DataInvocation call, ErasurePlan plan, CancellationToken cancellation)
     {
         var marks = new ErasureMarks(call.Client, plan.Service);
-        foreach (string grain in call.Parsed.GetValue(_allowsEmpty) ? [] : plan.Grains.Except(plan.GrainsWithData))
+        foreach (string grain in plan.Grains.Except(plan.GrainsWithData))
         {
-            if (!await marks.ExistsAsync(ErasedData.OfGrain(plan.Service, grain), cancellation))
+            bool isAccepted =
+                call.Parsed.GetValue(_allowsEmpty) || await marks.ExistsAsync(ErasedData.OfGrain(plan.Service, grain), cancellation);
+            if (!isAccepted || await IsEscapedIdAsync(call, plan.Service, grain, cancellation))
             {
                 throw new CommandFailedException(
                     ExitCodes.Negative,

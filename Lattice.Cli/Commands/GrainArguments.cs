@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.RegularExpressions;
 using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.GrainData;
 using Lattice.Silo.Records;
@@ -26,6 +27,21 @@ internal sealed class GrainArguments
 
     public static string Line(params string[] columns) =>
         string.Join('\t', columns.Select(text => ByteText.Escape(Encoding.UTF8.GetBytes(text))));
+
+    /// <summary>Reverses <see cref="Line"/>. Returns a text unchanged that it cannot have printed.</summary>
+    public static string Unescape(string printed)
+    {
+        try
+        {
+            string bytes = Regex.Unescape(Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(printed)));
+            string text = Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(bytes));
+            return Line(text) == printed ? text : printed;
+        }
+        catch (RegexParseException)
+        {
+            return printed;
+        }
+    }
 
     /// <summary>Returns advice for an unknown id that may have been copied from the output of <see cref="Line"/>.</summary>
     public static string? DescribeEscapes(string id) =>

@@ -17,6 +17,8 @@ internal static class ImportCommand
     private const string ConflictAdvice =
         "The listed records were not imported. To write those that may have been deleted, repeat the import with --recreate. "
         + "To replace newer values, remove the other lines from the file, and import it with --overwrite.";
+    private const string ErasedAdvice =
+        "The records of erased grains were not imported. If they belong to new customers with the same ids, add --allow-erased.";
 
     public static Command Create(Shell shell)
     {
@@ -35,6 +37,7 @@ internal static class ImportCommand
         var dryRun = new Option<bool>("--dry-run") { Description = "Only check the file. Needs no cluster" };
         var recreate = new Option<bool>("--recreate") { Description = "Also write abandoned records that may have been deleted since" };
         var overwrite = new Option<bool>("--overwrite") { Description = "Write all abandoned records, also over newer values" };
+        Option<bool> allowErased = CommonOptions.AllowErased("Also write the records of grains that the cluster has erased");
         Option<string?> config = CommonOptions.Config();
         Option<double> timeout = CommonOptions.Timeout();
         Option<bool> json = CommonOptions.Json();
@@ -55,6 +58,7 @@ internal static class ImportCommand
             dryRun,
             recreate,
             overwrite,
+            allowErased,
             json,
             timeout,
             config,
@@ -85,15 +89,19 @@ internal static class ImportCommand
                 AbandonedImport? abandoned = parsed.GetValue(overwrite)
                     ? null
                     : new AbandonedImport(connection.Client, target, cluster, name, shell.Error) { Recreates = parsed.GetValue(recreate) };
-                ImportReport report = await ImportAsync(shell, target, abandoned, run, reader, cancellation);
+                ErasedImport? erased = parsed.GetValue(allowErased) ? null : new ErasedImport(connection.Client, name, shell.Error);
+                ImportReport report = await ImportAsync(shell, target, abandoned, erased, run, reader, cancellation);
                 await PrintAsync(shell, report, parsed.GetValue(json), "imported");
                 if (run.Failure is { } failure)
                 {
-                    string flags = string.Concat(new[] { recreate, overwrite }.Where(parsed.GetValue).Select(flag => $" {flag.Name}"));
+                    string flags = string.Concat(
+                        new[] { recreate, overwrite, allowErased }.Where(parsed.GetValue).Select(flag => $" {flag.Name}")
+                    );
                     throw await ExplainAsync(shell, failure, report, flags);
                 }
 
-                return report.Conflicts == 0 ? ExitCodes.Success : throw new CommandFailedException(ExitCodes.Negative, ConflictAdvice);
+                string advice = $"{(report.Conflicts > 0 ? ConflictAdvice : "")} {(report.Erased > 0 ? ErasedAdvice : "")}".Trim();
+                return advice.Length == 0 ? ExitCodes.Success : throw new CommandFailedException(ExitCodes.Negative, advice);
             }
         );
         return command;
@@ -103,6 +111,7 @@ internal static class ImportCommand
         Shell shell,
         ApplicationWriter target,
         AbandonedImport? abandoned,
+        ErasedImport? erased,
         ImportRun run,
         IRecordReader reader,
         CancellationToken cancellation
@@ -132,19 +141,23 @@ internal static class ImportCommand
             shell.Error.WriteLine($"lattice: {ApplicationRecords.LiveNotice}: {run.Live}.");
         }
 
-        long conflicts = abandoned?.Conflicts ?? 0;
-        return report with { Records = Math.Max(0, report.Records - conflicts), Conflicts = conflicts };
+        report = report with { Conflicts = abandoned?.Conflicts ?? 0, Erased = erased?.Skipped ?? 0 };
+        return report with { Records = Math.Max(0, report.Records - report.Conflicts - report.Erased) };
 
-        Task WriteAsync(ImportRecord record)
+        async Task WriteAsync(ImportRecord read)
         {
-            if (record.IsExpired)
+            if (read.IsExpired)
             {
-                return target.DeleteAsync(record.Key);
+                await target.DeleteAsync(read.Key);
             }
-
-            return abandoned is not null && record is { Abandoned: { } origin, Role: not RecordRole.QueuePosition }
-                ? abandoned.WriteAsync(record, origin)
-                : target.PutAsync(record.Key, record.Value, record.TimeToLive);
+            else if ((erased is null ? read : await erased.FilterAsync(read)) is { } record)
+            {
+                await (
+                    abandoned is not null && record is { Abandoned: { } origin, Role: not RecordRole.QueuePosition }
+                        ? abandoned.WriteAsync(record, origin)
+                        : target.PutAsync(record.Key, record.Value, record.TimeToLive)
+                );
+            }
         }
     }
 
@@ -168,7 +181,7 @@ internal static class ImportCommand
                     CultureInfo.InvariantCulture,
                     $"{report.Records} {(report.Records == 1 ? "record" : "records")} "
                         + $"{outcome}{Count(report.Expired, "expired and skipped")}{Count(report.Leased, "with a lease and skipped")}"
-                        + $"{Count(report.Conflicts, "in conflict and skipped")} "
+                        + $"{Count(report.Conflicts, "in conflict and skipped")}{Count(report.Erased, "of erased grains and skipped")} "
                         + $"({report.Seconds:0.0} s)."
                 )
         );
@@ -179,7 +192,7 @@ internal static class ImportCommand
     /// <summary>Reports the cause, the line, and the command to continue.</summary>
     private static async Task<Exception> ExplainAsync(Shell shell, Exception failure, ImportReport report, string flags)
     {
-        bool hasBegun = report.Records + report.Conflicts > 0;
+        bool hasBegun = report.Records + report.Conflicts + report.Erased > 0;
         string next = string.Create(
             CultureInfo.InvariantCulture,
             $"{(hasBegun ? $"All records before line {report.NextLine} are imported" : "No record was imported")}. "

@@ -41,7 +41,6 @@ internal static class PutCommand
                 Operation put = call.Parsed.GetValue(lease) is { } id
                     ? Operation.PutWithLease(target, bytes, id)
                     : Operation.Put(target, bytes, call.Parsed.GetValue(ttl));
-                await call.RequireNoIndexAsync([put], cancellation);
                 ulong revision = (await call.Client.ExecuteAsync(new([], [put]), cancellation)).Revision;
                 if (call.Json)
                 {

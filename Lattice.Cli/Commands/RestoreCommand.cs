@@ -39,7 +39,7 @@ internal static class RestoreCommand
         {
             Description = "Restore a former primary although its standby has taken over. Only if that site is lost, and stopped",
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask if later revocations or erasures are unknown" };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask if later revocations of tokens are unknown" };
         Option<string?> config = CommonOptions.Config("Configuration file of the node");
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
@@ -73,6 +73,7 @@ internal static class RestoreCommand
                     parsed.GetValue(copy)
                 )
                 {
+                    AllowsErased = parsed.GetValue(archive.AllowErased),
                     ReplacesPromoted = parsed.GetValue(replacePromoted),
                     FileTokens = settings.Security.TokensFile is { Length: > 0 } tokens ? new TokenFile(tokens).Read() : [],
                 };
@@ -111,7 +112,7 @@ internal static class RestoreCommand
                 }
 
                 ReplayReport replay = await source.ExportAsync(moment);
-                options = await source.AddWithdrawalsAsync(options, $"{header.ClusterId:x16}");
+                options = await source.AddWithdrawalsAsync(options with { IsReplay = true }, $"{header.ClusterId:x16}");
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);
 

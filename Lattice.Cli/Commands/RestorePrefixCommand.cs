@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Archive.Backups;
+using Lattice.Archive.Format;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
@@ -73,7 +74,9 @@ internal static class RestorePrefixCommand
                 var replay = ReplayReport.Of(state);
                 shell.Error.WriteLine(replay.Describe());
                 var restorable = new RestorableSource(() => state.Records(wanted));
-                await restorable.LeaveOutErasedAsync(call.Client, await source.ReadErasuresAsync(), replay.Reached, cancellation);
+                ArchivedErasures erasures = await source.ReadErasuresAsync();
+                erasures.RequireCertain(state.Records(wanted).Select(found => found.Key), Moment.Of(replay.Reached));
+                await restorable.LeaveOutErasedAsync(call.Client, erasures.Listed, replay.Reached, cancellation);
                 return await run.RestoreAsync(restorable, replay.Cluster, replay.Reached, replay, cancellation);
             }
         );

@@ -36,7 +36,6 @@ internal static class TxnCommand
             async (call, cancellation) =>
             {
                 Transaction transaction = await ReadAsync(shell, call.Parsed.GetRequiredValue(file), cancellation);
-                await call.RequireNoIndexAsync([.. transaction.Then, .. transaction.Else], cancellation);
                 TransactionOutcome outcome = await transaction.RunAsync(call.Client, cancellation);
                 if (call.Json)
                 {

@@ -1,9 +1,6 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using Lattice.Cli.Applications;
 using Lattice.Client;
-using Lattice.Client.Core.Erasures;
-using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Silo.Records;
 
@@ -20,9 +17,7 @@ internal sealed class AbandonedImport(ILatticeClient client, ApplicationWriter t
     private const string Changed = "has changed since";
     private const string Deleted = "may have been deleted since";
     private const string OtherExpiry = "may have got another expiry since";
-    private const string Erased = "belongs to an erased grain";
 
-    private readonly ConcurrentDictionary<string, Task<ErasedData>> _erased = new(StringComparer.Ordinal);
     private long _conflicts;
 
     /// <summary>Whether a record is also written if the cluster may have deleted its key.</summary>
@@ -45,14 +40,6 @@ internal sealed class AbandonedImport(ILatticeClient client, ApplicationWriter t
     /// <summary>Returns why the record was not written; null if the cluster has it.</summary>
     private async Task<string?> TryWriteAsync(ImportRecord record, AbandonedWrite origin)
     {
-        if (
-            RecordOwner.Of(record.Key, record.Value) is { } owner
-            && (await _erased.GetOrAdd(owner.Service, ReadErasedAsync)).Contains(owner)
-        )
-        {
-            return Erased;
-        }
-
         LatticeRecord? present = await client.GetAsync(record.Key);
         if (present is null)
         {
@@ -67,20 +54,6 @@ internal sealed class AbandonedImport(ILatticeClient client, ApplicationWriter t
         }
 
         return present.Value.Span.SequenceEqual(record.Value) ? null : Changed;
-    }
-
-    private async Task<ErasedData> ReadErasedAsync(string service)
-    {
-        try
-        {
-            Erasure[] erasures = await new ErasureMarks(client, service).ReadAllAsync(ReadConsistency.Linearizable, CancellationToken.None);
-            return new ErasedData(erasures.Select(erasure => erasure.Hash));
-        }
-        catch (LatticeAccessException)
-        {
-            // Any program may use keys of this form, and then has no grant for the whole service.
-            return ErasedData.None;
-        }
     }
 
     /// <summary>A new history continues above all revisions of the abandoned one. Those of another cluster cannot be compared.</summary>

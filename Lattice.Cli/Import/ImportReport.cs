@@ -16,4 +16,7 @@ internal sealed record ImportReport(string File, bool Complete, long Records, lo
 
     /// <summary>Number of abandoned records that were not written, because their keys have changed or may have.</summary>
     public long Conflicts { get; init; }
+
+    /// <summary>Number of skipped records of erased grains.</summary>
+    public long Erased { get; init; }
 }

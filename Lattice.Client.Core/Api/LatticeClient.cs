@@ -123,7 +123,7 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
     )
     {
         var put = new Command([], [Operation.Put(key, value, timeToLive)]);
-        return (await this.ExecuteDirectAsync(put, cancellation).ConfigureAwait(false)).Revision;
+        return (await ExecuteAsync(put, cancellation).ConfigureAwait(false)).Revision;
     }
 
     /// <inheritdoc/>
@@ -147,7 +147,7 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
     )
     {
         var put = new Command([expected.Of(key)], [Operation.Put(key, value, timeToLive)]);
-        CommandResult result = await this.ExecuteDirectAsync(put, cancellation).ConfigureAwait(false);
+        CommandResult result = await ExecuteAsync(put, cancellation).ConfigureAwait(false);
         return result.Status == CommandStatus.Done
             ? new CompareAndSetResult(true, result.Revision, null)
             : new CompareAndSetResult(false, 0, result.Records[0]);
@@ -164,14 +164,7 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
 
     /// <inheritdoc/>
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default) =>
-        ClientTelemetry.IsEnabled
-            ? ClientTelemetry.MeasureAsync(
-                ClientTelemetry.NameOf(command),
-                _options.ClusterName,
-                (Writer: _writer, command, cancellation),
-                static call => call.Writer.ExecuteAsync(call.command, call.cancellation)
-            )
-            : _writer.ExecuteAsync(command, cancellation);
+        IndexedStates.NeedsCheck(command) ? CheckAndSendAsync(command, cancellation) : SendAsync(command, cancellation);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ScannedRecord> ScanAsync(
@@ -315,4 +308,20 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
             static (id, self) => new GroupReader(id.Group, id.Consistency, self._router.Value, self._pages, self._options),
             this
         );
+
+    private async Task<CommandResult> CheckAndSendAsync(Command command, CancellationToken cancellation)
+    {
+        await IndexedStates.RequireNoIndexAsync(this, command, cancellation).ConfigureAwait(false);
+        return await SendAsync(command, cancellation).ConfigureAwait(false);
+    }
+
+    private Task<CommandResult> SendAsync(Command command, CancellationToken cancellation) =>
+        ClientTelemetry.IsEnabled
+            ? ClientTelemetry.MeasureAsync(
+                ClientTelemetry.NameOf(command),
+                _options.ClusterName,
+                (Writer: _writer, command, cancellation),
+                static call => call.Writer.ExecuteAsync(call.command, call.cancellation)
+            )
+            : _writer.ExecuteAsync(command, cancellation);
 }

@@ -1,4 +1,3 @@
-using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using static Lattice.Client.RecordExtensions;
 
@@ -84,7 +83,7 @@ public sealed class LatticeTransaction
     public async Task<LatticeTransactionResult> CommitAsync(CancellationToken cancellation = default)
     {
         CommandResult result = await _client
-            .ExecuteDirectAsync(new Command([.. _conditions], [.. _operations]), cancellation)
+            .ExecuteAsync(new Command([.. _conditions], [.. _operations]), cancellation)
             .ConfigureAwait(false);
         bool succeeded = result.Status == CommandStatus.Done;
         return new LatticeTransactionResult(succeeded, succeeded ? result.Revision : 0, result.Records);

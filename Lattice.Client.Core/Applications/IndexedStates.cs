@@ -9,26 +9,13 @@ namespace Lattice.Client.Core.Applications;
 /// </summary>
 internal static class IndexedStates
 {
-    /// <summary>Runs a command of an application. The providers call <see cref="ILatticeClient.ExecuteAsync"/> themselves.</summary>
-    /// <exception cref="InvalidOperationException">It would make an index wrong.</exception>
-    public static Task<CommandResult> ExecuteDirectAsync(this ILatticeClient client, Command command, CancellationToken cancellation)
-    {
-        return command.Operations.Any(WritesState) ? CheckAndExecuteAsync() : client.ExecuteAsync(command, cancellation);
+    /// <summary>Other keys than those of states cost no request.</summary>
+    public static bool NeedsCheck(Command command) => !command.KeepsIndexes && command.Operations.Any(WritesState);
 
-        async Task<CommandResult> CheckAndExecuteAsync() =>
-            await FindRefusalAsync(client, command.Operations, cancellation).ConfigureAwait(false) is { } refusal
-                ? throw new InvalidOperationException(refusal)
-                : await client.ExecuteAsync(command, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>Returns why the operations must not run; null if they may. Other keys than those of states cost no request.</summary>
-    public static async ValueTask<string?> FindRefusalAsync(
-        ILatticeClient client,
-        IEnumerable<Operation> operations,
-        CancellationToken cancellation
-    )
+    /// <exception cref="LatticeException">The command would make an index wrong, or that could not be checked.</exception>
+    public static async Task RequireNoIndexAsync(ILatticeClient client, Command command, CancellationToken cancellation)
     {
-        IEnumerable<IndexedRecords> written = operations.Where(WritesState).Select(operation => IndexedRecords.Of(operation.Key.ToArray()));
+        IEnumerable<IndexedRecords> written = command.Operations.Where(WritesState).Select(write => IndexedRecords.Of(write.Key.ToArray()));
         foreach (IndexedRecords states in written.Distinct())
         {
             Layout layout = await ReadLayoutAsync(client, states.Service, cancellation).ConfigureAwait(false);
@@ -37,12 +24,13 @@ internal static class IndexedStates
                 { } found
             )
             {
-                return $"The key is that of a grain's state with the index '{found.Name}', which a direct write would make wrong. "
-                    + "Nothing was written. Use 'lattice grains edit'.";
+                throw new LatticeRequestException(
+                    RefusalReason.IndexedState,
+                    $"The key is that of a grain's state with the index '{found.Name}', which a direct write would make wrong. "
+                        + "Nothing was written. Use 'lattice grains edit'."
+                );
             }
         }
-
-        return null;
     }
 
     private static bool WritesState(Operation operation) =>
@@ -60,6 +48,11 @@ internal static class IndexedStates
         catch (Exception e) when (e is InvalidDataException or NotSupportedException or JsonException or LatticeAccessException)
         {
             return Layout.None;
+        }
+        catch (LatticeTimeoutException e)
+        {
+            // The write has not begun, so its outcome is known.
+            throw new LatticeUnavailableException(e.Message, e);
         }
     }
 }

@@ -46,10 +46,11 @@ internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> 
 
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default) =>
         inner.ExecuteAsync(
-            new Command(
-                [.. command.Conditions.Select(c => c with { Key = Full(c.Key) })],
-                [.. command.Operations.Select(o => o with { Key = Full(o.Key) })]
-            ),
+            command with
+            {
+                Conditions = [.. command.Conditions.Select(c => c with { Key = Full(c.Key) })],
+                Operations = [.. command.Operations.Select(o => o with { Key = Full(o.Key) })],
+            },
             cancellation
         );
 

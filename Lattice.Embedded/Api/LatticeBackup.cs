@@ -87,6 +87,7 @@ public static class LatticeBackup
         options ??= new LatticeRestoreOptions();
         var restore = new RestoreOptions(Who, options.Force, options.NewMembers || options.Copy, options.Copy)
         {
+            AllowsErased = options.AllowErased,
             ReplacesPromoted = options.ReplacePromoted,
             FileTokens = settings.Security.TokensFile is { Length: > 0 } tokens ? new TokenFile(tokens).Read() : [],
         };
@@ -136,6 +137,9 @@ public sealed class LatticeRestoreOptions
 
     /// <summary><c>--replace-promoted</c>: Restore a former primary although its standby has taken over. Only if that is lost.</summary>
     public bool ReplacePromoted { get; set; }
+
+    /// <summary><c>--allow-erased</c>: Go on although the list of later erasures is not at hand.</summary>
+    public bool AllowErased { get; set; }
 }
 
 /// <summary>What a restore has done.</summary>

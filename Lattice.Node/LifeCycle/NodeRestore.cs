@@ -36,6 +36,15 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
     /// <summary>Whether an archive was read. That of a cluster without tokens has no list until the first erasure.</summary>
     public bool HasReadArchive { get; init; }
 
+    /// <summary>Why an archive's list of withdrawals was not read; null if all were.</summary>
+    public string? UnreadList { get; init; }
+
+    /// <summary>Whether the backup is a moment that was replayed from an archive.</summary>
+    public bool IsReplay { get; init; }
+
+    /// <summary>Whether the operator accepts that erased grains may return.</summary>
+    public bool AllowsErased { get; init; }
+
     /// <summary>The content of the node's tokens file.</summary>
     public IReadOnlyList<TokenRecord> FileTokens { get; init; } = [];
 
@@ -52,6 +61,7 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
             : this with
             {
                 HasReadArchive = true,
+                UnreadList = UnreadList ?? found.Problem,
                 Archived = found.List is { } list ? Archived?.Union(list) ?? list : Archived,
             };
 }
@@ -316,9 +326,9 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         List<string> notices = [];
         Action<string> tell = options.Confirm ?? notices.Add;
         bool hasList = options.HasReadArchive || _checks.HasDataOf(manifest);
-        if (RestoredErasures.DescribeUnknown(reader, manifest.TakenAt, hasList ? carried : null) is { } unknown)
+        if (RestoredErasures.DescribeUnknown(reader, manifest.TakenAt, hasList ? carried : null, options.UnreadList) is { } unknown)
         {
-            tell(unknown);
+            RestoredErasures.Report(unknown, options, notices);
         }
 
         if (settings.Security.TokensFile.Length == 0)

@@ -9,24 +9,44 @@ internal static class RestoredErasures
 {
     /// <summary>Returns why a restore may bring erased grains back; null if it cannot.</summary>
     /// <param name="known">Null if neither the cluster's archive nor its former data is at hand.</param>
-    public static string? DescribeUnknown(SnapshotFileReader snapshot, DateTimeOffset takenAt, WithdrawalList? known)
+    /// <param name="unread">See <see cref="RestoreOptions.UnreadList"/>.</param>
+    public static string? DescribeUnknown(SnapshotFileReader snapshot, DateTimeOffset takenAt, WithdrawalList? known, string? unread)
     {
-        if (known is not null)
-        {
-            return known.Erasures.Length > 0 && known.ForgottenUntil >= takenAt
-                ? string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"The nodes no longer know the grains that were erased until {known.ForgottenUntil:u}. Some may come back."
-                )
-                : null;
-        }
+        string? reason = unread ?? DescribeGap(takenAt, known);
+        return reason is not null && HasGrains(snapshot) ? $"{reason} So erased grains may come back." : null;
+    }
 
-        bool hasGrains = snapshot
+    /// <summary>A node that is restored alone from a backup goes on, because it gets the list from the other members.</summary>
+    /// <exception cref="RestoreException">The operator has not accepted the risk.</exception>
+    public static void Report(string unknown, RestoreOptions options, List<string> notices)
+    {
+        if (options.AllowsErased)
+        {
+            notices.Add($"{unknown} Erase them again.");
+        }
+        else if (options.NewMembers || options.IsReplay)
+        {
+            throw new RestoreException($"{unknown} Nothing was changed. To go on, add --allow-erased, and erase them again.");
+        }
+        else
+        {
+            (options.Confirm ?? notices.Add)($"{unknown} They stay erased if another node has kept its data. Otherwise erase them again.");
+        }
+    }
+
+    private static string? DescribeGap(DateTimeOffset takenAt, WithdrawalList? known) =>
+        known switch
+        {
+            null => "The backup does not list later erasures. The cluster's archive does, if you give it with --from.",
+            { Erasures.Length: > 0, ForgottenUntil: { } until } when until >= takenAt => string.Create(
+                CultureInfo.InvariantCulture,
+                $"The nodes no longer know the erasures until {until:u}."
+            ),
+            _ => null,
+        };
+
+    private static bool HasGrains(SnapshotFileReader snapshot) =>
+        snapshot
             .Sections.SelectMany(section => snapshot.ReadRecords(section, default))
             .Any(found => ProviderRecords.ServiceOfData(found.Key.Span) is not null);
-        return hasGrains
-            ? "It is unknown here whether grains were erased after this backup, so they may come back. Add --from with the cluster's "
-                + "archive, which lists them. So does any other node that has kept its data. Otherwise erase them again."
-            : null;
-    }
 }

@@ -7,6 +7,10 @@ namespace Lattice.Node.Withdrawals;
 /// <param name="List">The union of the readable ones; null if there is none.</param>
 public sealed record ArchivedWithdrawals(IReadOnlyList<long> Numbers, WithdrawalList? List)
 {
+    /// <summary>Why the list was not read; null if it was, or if there is none.</summary>
+    public string? Problem =>
+        List is null && Numbers is [_, ..] ? "The archive's list of erasures cannot be read. The key file may lack its key." : null;
+
     /// <exception cref="IOException">The target has failed.</exception>
     public static async Task<ArchivedWithdrawals> ReadAsync(ArchiveRoot root, ulong cluster)
     {

@@ -20,7 +20,7 @@ public sealed class WithdrawalList
     public static WithdrawalList None { get; } = new([], forgottenUntil: null);
 
     /// <summary>The time of the newest entry for which there was no space; null if the list is complete.</summary>
-    internal DateTimeOffset? ForgottenUntil { get; }
+    public DateTimeOffset? ForgottenUntil { get; }
 
     internal int Count => _entries.Count;
 

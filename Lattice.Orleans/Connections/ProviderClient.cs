@@ -71,7 +71,7 @@ internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls, Clo
     {
         closed.RequireOpen(command);
         using BackgroundWork.Scope? scope = EnterIfNoCaller();
-        return inner.ExecuteAsync(command, cancellation);
+        return inner.ExecuteAsync(command with { KeepsIndexes = true }, cancellation);
     }
 
     public IAsyncEnumerable<ScannedRecord> ScanAsync(

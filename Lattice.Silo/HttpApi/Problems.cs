@@ -123,6 +123,7 @@ internal static class Problems
                 rejection.Message
             ),
             RefusalReason.NotACounter => NotApplied(Status409Conflict, "not-a-counter", rejection.Message),
+            RefusalReason.IndexedState => NotApplied(Status409Conflict, "indexed-state", rejection.Message),
             _ => NotApplied(Status400BadRequest, Invalid, rejection.Message),
         };
 }

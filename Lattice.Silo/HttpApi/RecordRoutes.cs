@@ -80,7 +80,6 @@ internal static class RecordRoutes
         ulong leaseId = lease is null ? 0 : LeaseText.Parse(lease);
         byte[] value = await call.ReadBodyAsync(call.Limits.MaxValueBytes).ConfigureAwait(false);
         Operation put = leaseId == 0 ? Operation.Put(name, value, timeToLive) : Operation.PutWithLease(name, value, leaseId);
-        await call.RequireNoIndexAsync([put]).ConfigureAwait(false);
         await IdempotentWrite.ServeAsync(call, value, WriteAsync, (revision, _) => Written(revision)).ConfigureAwait(false);
 
         async Task<WriteAnswer> WriteAsync(CommandRunner execute)

@@ -40,7 +40,6 @@ internal static class TransactionRoute
             return;
         }
 
-        await call.RequireNoIndexAsync([.. transaction.Then, .. transaction.Else]).ConfigureAwait(false);
         await IdempotentWrite
             .ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(transaction, branch, revision), transaction.Else)
             .ConfigureAwait(false);

@@ -87,7 +87,8 @@ internal sealed class MirrorCommand(LatticePeer peer, LatticeClient client, Npgs
         string id = Random.Shared.GetHexString(16, lowercase: true);
         string state = $$"""{"$id":"1","Customer":"customer-{{grain}}","Items":{"$id":"2","$values":["tea","honey"]},"Code":"{{id}}"}""";
         byte[] key = Encoding.UTF8.GetBytes($"shop/state/{type}/{type}/{grain}");
-        return client.ExecuteAsync(new([], [Operation.Put(key, Encoding.UTF8.GetBytes($"{state}\n1+0 {id}"))]), cancellation);
+        Operation put = Operation.Put(key, Encoding.UTF8.GetBytes($"{state}\n1+0 {id}"));
+        return client.ExecuteAsync(new([], [put]) { KeepsIndexes = true }, cancellation);
     }
 
     private async Task<TimeSpan> ExportAsync()

@@ -187,6 +187,9 @@ public sealed record Command(IReadOnlyList<Condition> Conditions, IReadOnlyList<
     /// <summary>Set if the command may use several slots and system keys.</summary>
     internal TransactionStep? Step { get; init; }
 
+    /// <summary>Whether its sender keeps the indexes of grains' states right. The client checks other commands. It is not sent.</summary>
+    internal bool KeepsIndexes { get; init; }
+
     /// <summary>All keys, including duplicates.</summary>
     internal IEnumerable<ReadOnlyMemory<byte>> Keys =>
         Conditions.Select(c => c.Key).Concat(Operations.Select(o => o.Key)).Concat(Step?.Keys.Select(k => k.Key) ?? []);

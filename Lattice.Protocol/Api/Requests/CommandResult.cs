@@ -57,6 +57,9 @@ public enum RefusalReason : ushort
 
     /// <summary>The request needs a higher feature level than the node knows the cluster to have.</summary>
     FeatureLevel = 13,
+
+    /// <summary>The key is that of a grain's state with an index, which only the application's silos can keep right.</summary>
+    IndexedState = 14,
 }
 
 /// <summary>Result of a command.</summary>

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Import;
 using Lattice.Client;
@@ -49,24 +47,11 @@ public sealed class AbandonedImportTests
         Assert.NotNull((await _client.GetAsync("key"))!.ExpiresAt);
     }
 
-    [Fact]
-    public async Task An_erased_grain_does_not_return()
-    {
-        const string Key = "shop/state/cart/cart/ada";
-        string hash = Convert.ToHexStringLower(SHA256.HashData("shop/grain/cart/ada"u8));
-        await _client.PutAsync($"shop/{{erasures}}/done/{hash}", "1");
-
-        string list = await ImportAsync(new AbandonedWrite(Cluster, 5, IsNew: true), recreates: true, Key);
-
-        Assert.Equal($"file:3: '{Key}' belongs to an erased grain.", list);
-        Assert.Null(await _client.GetAsync(Key));
-    }
-
-    private async Task<string> ImportAsync(AbandonedWrite origin, bool recreates, string key = "key")
+    private async Task<string> ImportAsync(AbandonedWrite origin, bool recreates)
     {
         using var list = new StringWriter();
         var import = new AbandonedImport(_client, new ApplicationWriter(_client, list), Cluster, "file", list) { Recreates = recreates };
-        await import.WriteAsync(new ImportRecord(3, Encoding.UTF8.GetBytes(key), "abandoned"u8.ToArray(), TimeToLive: null), origin);
+        await import.WriteAsync(new ImportRecord(3, "key"u8.ToArray(), "abandoned"u8.ToArray(), TimeToLive: null), origin);
         return list.ToString().Trim();
     }
 }

@@ -87,6 +87,12 @@ public sealed class ApplicationMirrorTests(PrivatePostgreSql server) : IClassFix
         using var body = new StringContent(state);
         using HttpResponseMessage put = await web.PutAsync(new Uri($"http://127.0.0.1:{http}/v1/records/shop/state/claim/claim/1"), body);
         Assert.Contains("indexed-state", await put.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        var direct = new Command([], [Operation.Put("claim/claim/3"u8.ToArray(), "{}"u8.ToArray())]);
+        LatticeRequestException refused = await Assert.ThrowsAsync<LatticeRequestException>(() =>
+            client.WithPrefix("shop/state/").ExecuteAsync(direct)
+        );
+        Assert.Equal(RefusalReason.IndexedState, refused.Reason);
         Assert.Contains("unique index 'code'", Edit("\"adda\"", "\"bob\"").Errors, StringComparison.Ordinal);
         Edit("\"adda\"", "\"ada\"").AssertSucceeded();
         Assert.Contains("has changed since", Edit("\"adda\"", "\"eve\"").Errors, StringComparison.Ordinal);

@@ -41,12 +41,16 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
             cluster.WaitForArchive(DateTimeOffset.UtcNow);
             moment = ArchiveCommands.Text(DateTimeOffset.UtcNow);
             cluster.Succeed("backup", "--cluster", _folder.File("backup"));
+            await File.WriteAllTextAsync(_folder.File("records"), cluster.Succeed("scan", "shop/", "--json"));
             AssertRefused($"letters/{Key}. Among those are {Billing}", Ada);
             AssertRefused("news/all. Among those are customer/", "customer/all", "--allow-empty");
             AssertRefused("the number 255 is ledger/FF", "ledger/255");
             AssertRefused("'ledger/FF' has no data", "ledger/255", "--numbers", "decimal");
             AssertRefused("'biling/bob' has no data", "customer/bob", "biling/bob", "--keep-streams");
-            AssertRefused("print a backslash twice", @"customer/CORP\\nina");
+            cluster.Succeed("put", @"shop/state/note/note/CORP\nina", "{}");
+            AssertRefused("print a backslash twice", @"note/CORP\\nina");
+            AssertRefused("print a backslash twice", @"note/CORP\\nina", "--allow-empty");
+            cluster.Succeed("grains", "erase", "shop", @"note/CORP\nina", "--yes");
             cluster.Succeed("grains", "erase", "shop", "removed/class", "--allow-empty", "--yes");
             string target = Target;
             Directory.Move(target, target + ".away");
@@ -91,6 +95,11 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         cluster.Succeed("delete", "--prefix", "shop/directory/", "--yes");
         cluster.Succeed("restore", "prefix", "shop/", "--at", moment, "--exact", "--yes", "--force");
         cluster.Succeed("restore", "prefix", "shop/", _folder.File("backup"), "--yes", "--force");
+        Assert.Contains(
+            $"{Ada}' belongs to an erased grain",
+            cluster.Run("import", _folder.File("records")).Errors,
+            StringComparison.Ordinal
+        );
         await AssertOnlyAdaIsGoneAsync(cluster);
 
         using var copy = new TestCluster(nodes: 1);
@@ -100,7 +109,8 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
 
         copy[1].Kill();
         string[] fromBackup = ["restore", "1", _folder.File("backup"), "--copy", "--key-file", key];
-        Assert.Contains("may come back", copy.Run(fromBackup).Errors, StringComparison.Ordinal);
+        Assert.Contains("may come back. Nothing was changed", copy.Run(fromBackup).Errors, StringComparison.Ordinal);
+        copy.Succeed([.. fromBackup, "--allow-erased"]);
         Directory.Delete(Path.GetDirectoryName(copy.DataOf(1))!, recursive: true);
         Assert.DoesNotContain("may come back", copy.Run([.. fromBackup, "--from", Target]).Errors, StringComparison.Ordinal);
         copy.StartAll();
@@ -140,6 +150,21 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         string[] erase = ["grains", "erase", "shop", "customer/bob", "--keep-streams", "--yes"];
         Eventually.Holds(() => sites.East.Run(erase).ExitCode, code => code == 0, ArchiveCommands.Deadline, sites.East.Logs);
         Eventually.Holds(() => sites.East.Run(history), shown => shown is { Output: "", ExitCode: 1 }, ArchiveCommands.Deadline);
+
+        sites.East[1].Kill();
+        Directory.Move(sites.TargetOf("east"), _folder.File("away"));
+        string[] former = ["--from", sites.TargetOf("west"), "--key-file", sites.KeyFile];
+        using var copy = new TestCluster(nodes: 1);
+        Assert.Equal("", copy.Run(history).Output);
+        Assert.Contains("Bob Street", copy.Succeed([.. history, "--allow-erased"]), StringComparison.Ordinal);
+        Assert.All(
+            (string[][])
+                [
+                    ["restore", "1", "--copy"],
+                    ["archive", "export", _folder.File("export")],
+                ],
+            command => Assert.Contains("--allow-erased", copy.Run([.. command, .. former, "--at", before]).Errors, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -187,7 +212,7 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         }
 
         using var copy = new TestCluster(nodes: 1);
-        copy.Succeed("restore", "1", _folder.File("backup"), "--copy");
+        copy.Succeed("restore", "1", _folder.File("backup"), "--copy", "--allow-erased");
         await using ApplicationProcesses application = await StartAsync(copy);
         (ILedgerGrain copied, ILedgerGrain added) = (
             application.Client.GetGrain<ILedgerGrain>(1),
