@@ -27,10 +27,10 @@ public class ReferenceModelTests
             threads: 2
         );
 
-        // Checks that the histories used every feature.
+        // Checks that the histories used every feature. Only a client looks at indexes.
         string[] expected =
         [
-            .. Enum.GetValues<RefusalReason>().Where(c => c != RefusalReason.None).Select(c => $"refused: {c}"),
+            .. Enum.GetValues<RefusalReason>().Except([RefusalReason.None, RefusalReason.IndexedState]).Select(c => $"refused: {c}"),
             .. Enum.GetValues<Around>().Select(a => $"around: {a}"),
             "Done",
             "ConditionFailed",
