@@ -49,7 +49,7 @@ public sealed class LatticeValues<T>(
 
     private readonly ILatticeClient _client = client.WithPrefix(prefix);
     private readonly ExpiryKeeper _expiry = ExpiryKeeper.Of(client);
-    private readonly bool _isJson;
+    private readonly CheckedJson<T>? _json;
 
     /// <summary>Stores public properties and fields as JSON, by reflection. Names are read in any case.</summary>
     [RequiresUnreferencedCode(JsonValues.NeedsReflection), RequiresDynamicCode(JsonValues.NeedsReflection)]
@@ -60,13 +60,8 @@ public sealed class LatticeValues<T>(
     public LatticeValues(ILatticeClient client, string prefix, JsonTypeInfo<T> json)
         : this(JsonValues.WithoutLosses(json), client, prefix) { }
 
-    private LatticeValues(JsonTypeInfo<T> json, ILatticeClient client, string prefix)
-        : this(
-            client,
-            prefix,
-            value => JsonSerializer.SerializeToUtf8Bytes(value, json),
-            bytes => JsonSerializer.Deserialize(bytes.Span, json)!
-        ) => _isJson = true;
+    private LatticeValues(CheckedJson<T> json, ILatticeClient client, string prefix)
+        : this(client, prefix, json.Serialize, json.Deserialize) => _json = json;
 
     /// <summary>Reads a record. Returns null if it does not exist.</summary>
     public async Task<LatticeValue<T>?> GetAsync(string key, CancellationToken cancellation = default) =>
@@ -108,10 +103,12 @@ public sealed class LatticeValues<T>(
         {
             // The function may change the object that it gets.
             T? before = Decode(key, present) is { } found ? found.Value : default;
-            byte[]? known = _isJson && present is not null ? serialize(before!) : null;
+            byte[]? known = _json is not null && present is not null ? serialize(before!) : null;
             T value = update(before);
             Expected expected = present is null ? Expected.Absent : Expected.Revision(present.Revision);
-            byte[] bytes = known is null ? serialize(value) : UnknownMembers.Keep(present!.Value.Span, known, serialize(value));
+            byte[] bytes = known is null
+                ? serialize(value)
+                : UnknownMembers.Keep(present!.Value.Span, known, serialize(value), _json!.IgnoresCase);
             TimeSpan? lifetime =
                 timeToLive is null && present?.ExpiresAt is { } expiry
                     ? await _expiry.TimeUntilAsync(expiry, cancellation).ConfigureAwait(false)

@@ -1,9 +1,8 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Lattice.Client.Core.Recipes;
@@ -16,14 +15,7 @@ internal static class JsonValues
     private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
     private const string CopesWithTrimming = "A member whose field was trimmed is not set, and the write then checks what comes back.";
 
-    private static readonly Type[] Stacks =
-    [
-        typeof(Stack<>),
-        typeof(ConcurrentStack<>),
-        typeof(ImmutableStack<>),
-        typeof(IImmutableStack<>),
-    ];
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Derived = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, Tuple<JsonSerializerOptions, JsonSerializerOptions>> Derived = [];
 
     public static JsonSerializerOptions ByReflection
     {
@@ -41,30 +33,42 @@ internal static class JsonValues
     }
 
     /// <summary>
-    /// Returns a contract that also stores public fields, reads members without a public setter, and refuses to write what would not come
-    /// back. A contract that the application has built by hand stays as it is.
+    /// Returns a serializer that also stores public fields, and reads members without a public setter. A contract that the application
+    /// has built by hand stays as it is.
     /// </summary>
-    public static JsonTypeInfo<T> WithoutLosses<T>(JsonTypeInfo<T> json) =>
-        json.Options is { IsReadOnly: true, TypeInfoResolver: not null } options
-        && options.TryGetTypeInfo(typeof(T), out JsonTypeInfo? resolved)
-        && resolved == json
-            ? Derived.GetValue(options, Derive).GetTypeInfo<T>()
-            : json;
-
-    private static JsonSerializerOptions Derive(JsonSerializerOptions given)
+    public static CheckedJson<T> WithoutLosses<T>(JsonTypeInfo<T> json)
     {
-        var complete = new JsonSerializerOptions(given)
+        if (
+            json.Options is not { IsReadOnly: true, TypeInfoResolver: not null } options
+            || !options.TryGetTypeInfo(typeof(T), out JsonTypeInfo? resolved)
+            || resolved != json
+        )
         {
-            IncludeFields = true,
-            TypeInfoResolver = given.TypeInfoResolver!.WithAddedModifier(AddSetters),
-        };
-        complete.MakeReadOnly();
-        var checking = new JsonSerializerOptions(complete)
+            return new CheckedJson<T>(json, compared: json);
+        }
+
+        (JsonSerializerOptions stored, JsonSerializerOptions compared) = Derived.GetValue(options, Derive);
+        return new CheckedJson<T>(stored.GetTypeInfo<T>(), compared.GetTypeInfo<T>());
+    }
+
+    private static Tuple<JsonSerializerOptions, JsonSerializerOptions> Derive(JsonSerializerOptions given)
+    {
+        // A member of the type object is read as a JsonElement, which has to be written again.
+        IJsonTypeInfoResolver complete = JsonTypeInfoResolver
+            .Combine(given.TypeInfoResolver, ElementJson.Default)
+            .WithAddedModifier(AddSetters);
+        return Tuple.Create(With(RefuseLostMembers), With(LeaveOutComputed));
+
+        JsonSerializerOptions With(Action<JsonTypeInfo> modifier)
         {
-            TypeInfoResolver = complete.TypeInfoResolver.WithAddedModifier(type => AddChecks(type, complete)),
-        };
-        checking.MakeReadOnly();
-        return checking;
+            var options = new JsonSerializerOptions(given)
+            {
+                IncludeFields = true,
+                TypeInfoResolver = complete.WithAddedModifier(modifier),
+            };
+            options.MakeReadOnly();
+            return options;
+        }
     }
 
     private static bool IsOnlyWritten(JsonPropertyInfo member) => member is { Get: not null, Set: null, AssociatedParameter: null };
@@ -88,54 +92,58 @@ internal static class JsonValues
         }
     }
 
-    private static void AddChecks(JsonTypeInfo type, JsonSerializerOptions withoutChecks)
+    /// <summary>These members would be missing in the JSON, so a comparison of JSON cannot find them.</summary>
+    private static void RefuseLostMembers(JsonTypeInfo type)
     {
         Type declared = type.Type;
-        if (type.Kind == JsonTypeInfoKind.Enumerable && declared.IsGenericType && Stacks.Contains(declared.GetGenericTypeDefinition()))
-        {
-            type.OnSerializing += _ => throw Refusal("A stack would be read in reverse order. Use a list, or a JsonConverter.");
-        }
-
-        if (type.Kind != JsonTypeInfoKind.Object)
-        {
-            return;
-        }
-
-        if (!declared.IsSealed && type.PolymorphismOptions is null)
+        if (type is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } && !declared.IsSealed)
         {
             type.OnSerializing += value => RequireDeclaredType(value, declared);
         }
 
-        // A property that is computed from stored ones loses nothing, and may depend on the time.
-        if (type.Properties.Any(IsOnlyWritten) && (type.Properties.All(IsOnlyWritten) || HasHiddenState(type)))
+        if (type.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && FindOwnProperty(declared) is { } lost)
         {
-            type.OnSerializing += value => RequireRoundTrip(value, withoutChecks.GetTypeInfo(declared));
+            type.OnSerializing += _ =>
+                throw new NotSupportedException(
+                    $"Nothing was written. Only the items of a {declared.Name} would be stored, without {lost.Name}. "
+                        + "Make the collection a member of a class."
+                );
         }
     }
 
     private static void RequireDeclaredType(object value, Type declared)
     {
-        string name = value.GetType().Name;
-        if (value.GetType() != declared)
+        Type actual = value.GetType();
+        if (actual != declared)
         {
-            throw Refusal($"A {name} would be read as {declared.Name}. Give {declared.Name} the attribute [JsonDerivedType] for {name}.");
-        }
-    }
-
-    private static void RequireRoundTrip(object value, JsonTypeInfo type)
-    {
-        JsonElement written = JsonSerializer.SerializeToElement(value, type);
-        if (!JsonElement.DeepEquals(written, JsonSerializer.SerializeToElement(written.Deserialize(type), type)))
-        {
-            throw Refusal(
-                $"A {type.Type.Name} would be read with other values, because these members cannot be set: "
-                    + $"{string.Join(", ", type.Properties.Where(IsOnlyWritten).Select(member => member.Name))}. "
-                    + "Give them setters or [JsonIgnore], or give the type a JsonConverter."
+            throw new NotSupportedException(
+                $"Nothing was written. A {actual.Name} would be read as {declared.Name}. Give {declared.Name} the attribute "
+                    + $"[JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")], or a JsonConverter."
             );
         }
     }
 
-    private static NotSupportedException Refusal(string reason) => new($"Nothing was written. {reason}");
+    /// <summary>A property that is computed from stored ones loses nothing, and may depend on the time.</summary>
+    private static void LeaveOutComputed(JsonTypeInfo type)
+    {
+        if (!type.Properties.All(IsOnlyWritten) && !HasHiddenState(type))
+        {
+            foreach (JsonPropertyInfo computed in type.Properties.Where(IsOnlyWritten))
+            {
+                computed.ShouldSerialize = static (_, _) => false;
+            }
+        }
+    }
+
+    /// <summary>The collections of .NET only have settings as properties, such as a capacity.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A property that was trimmed has no value.")]
+    private static PropertyInfo? FindOwnProperty(Type collection) =>
+        Array.Find(collection.GetProperties(BindingFlags.Instance | BindingFlags.Public), property =>
+            property.CanWrite
+            && property.DeclaringType!.Namespace?.StartsWith("System.", StringComparison.Ordinal) != true
+            && !property.IsDefined(typeof(JsonIgnoreAttribute))
+            && FindBackingField(property) is not null
+        );
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = CopesWithTrimming)]
     private static FieldInfo? FindBackingField(PropertyInfo property) =>
@@ -155,3 +163,6 @@ internal static class JsonValues
                     .Any(state => !state.IsPublic && !state.Name.EndsWith("k__BackingField", StringComparison.Ordinal))
             );
 }
+
+[JsonSerializable(typeof(JsonElement))]
+internal sealed partial class ElementJson : JsonSerializerContext;

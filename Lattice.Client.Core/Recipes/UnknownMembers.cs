@@ -11,7 +11,8 @@ internal static class UnknownMembers
     /// <param name="stored">The former value.</param>
     /// <param name="known">That value after it was read and written again.</param>
     /// <param name="updated">The new value.</param>
-    public static byte[] Keep(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> known, byte[] updated)
+    /// <param name="ignoresCase">Whether the serializer reads names in any case.</param>
+    public static byte[] Keep(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> known, byte[] updated, bool ignoresCase)
     {
         if (stored.SequenceEqual(known))
         {
@@ -26,23 +27,34 @@ internal static class UnknownMembers
             MaxDepth = 1000,
         };
         JsonNode? result = JsonNode.Parse(updated, documentOptions: lenient);
-        Keep(JsonElement.Parse(stored, lenient), JsonElement.Parse(known, lenient), result);
+        Keep(
+            JsonElement.Parse(stored, lenient),
+            JsonElement.Parse(known, lenient),
+            result,
+            ignoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal
+        );
         return result is null ? updated : Encoding.UTF8.GetBytes(result.ToJsonString());
     }
 
-    private static void Keep(JsonElement stored, JsonElement known, JsonNode? updated)
+    private static void Keep(JsonElement stored, JsonElement known, JsonNode? updated, StringComparer comparer)
     {
         if (stored.ValueKind != JsonValueKind.Object || known.ValueKind != JsonValueKind.Object || updated is not JsonObject result)
         {
             return;
         }
 
-        var names = known.EnumerateObject().Select(member => member.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        // An object of another subclass has replaced it.
+        if (known.TryGetProperty("$type", out JsonElement type) && type.GetRawText() != result["$type"]?.ToJsonString())
+        {
+            return;
+        }
+
+        var names = known.EnumerateObject().Select(member => member.Name).ToHashSet(comparer);
         foreach (JsonProperty member in stored.EnumerateObject())
         {
             if (names.TryGetValue(member.Name, out string? name))
             {
-                Keep(member.Value, known.GetProperty(name), result[name]);
+                Keep(member.Value, known.GetProperty(name), result[name], comparer);
             }
             else
             {

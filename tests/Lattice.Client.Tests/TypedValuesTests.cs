@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Numerics;
 using System.Text.Json.Serialization;
@@ -115,10 +116,13 @@ public sealed partial class TypedValuesTests
     [Fact]
     public async Task A_value_that_would_not_come_back_is_refused()
     {
-        await AssertRefusedAsync<Pair[]>([new Pair(), new NamedPair()], "[JsonDerivedType] for NamedPair", Json.Default.PairArray);
-        await AssertRefusedAsync(new BigInteger(7), "BigInteger would be read with other values", Json.Default.BigInteger);
-        await AssertRefusedAsync(new Stack<int>([1, 2]), "reverse order", Json.Default.StackInt32);
-        await AssertRefusedAsync(new Ledger().Add(7), "cannot be set: Entries", Json.Default.Ledger);
+        await AssertRefusedAsync<Pair[]>([new Pair(), new NamedPair()], "[JsonDerivedType(typeof(NamedPair)", Json.Default.PairArray);
+        await AssertRefusedAsync(new BigInteger(7), "would be read with another value", Json.Default.BigInteger);
+        await AssertRefusedAsync(new Stack<int>([1, 2]), "would be read with another value", Json.Default.StackInt32);
+        await AssertRefusedAsync(new Ledger().Add(7), "Ledger.Entries would be read", Json.Default.Ledger);
+        await AssertRefusedAsync<Shape>(new Square(Side: 2), "Shape.Side would be read", Json.Default.Shape);
+        await AssertRefusedAsync(new ReadOnlyCollection<int>([1]), "could not be read again", Json.Default.ReadOnlyCollectionInt32);
+        await AssertRefusedAsync(new Page { Total = 9 }, "without Total", Json.Default.Page);
 
         Assert.Empty(await _client.ScanAsync().ToArrayAsync());
 
@@ -142,6 +146,30 @@ public sealed partial class TypedValuesTests
         Assert.Equal(new Circle(Radius: 2), (await shapes.GetAsync("a"))?.Value);
     }
 
+    [Fact]
+    public async Task An_update_with_a_context_keeps_a_name_in_another_case_and_a_member_of_any_type()
+    {
+        await _client.PutAsync("notes/a", """{"text":"old","Tag":7}""");
+
+        await new LatticeValues<Note>(_client, "notes/", Json.Default.Note).UpdateAsync("a", note => note! with { Text = "new" });
+
+        Assert.Equal("""{"Text":"new","Tag":7,"text":"old"}""", (await _client.GetAsync("notes/a"))!.Text);
+    }
+
+    [Fact]
+    public async Task An_update_keeps_no_member_of_another_subclass()
+    {
+        await _client.PutAsync("shapes/a", """{"$type":"circle","Radius":2,"Fill":"red"}""");
+
+        await new LatticeValues<Shape>(_client, "shapes/").UpdateAsync("a", _ => new Shape());
+
+        Assert.Equal("{}", (await _client.GetAsync("shapes/a"))!.Text);
+    }
+
+    [JsonSerializable(typeof(Note))]
+    [JsonSerializable(typeof(Page))]
+    [JsonSerializable(typeof(Shape))]
+    [JsonSerializable(typeof(ReadOnlyCollection<int>))]
     [JsonSerializable(typeof(Pair[]))]
     [JsonSerializable(typeof(BigInteger))]
     [JsonSerializable(typeof(Stack<int>))]
@@ -149,7 +177,17 @@ public sealed partial class TypedValuesTests
     private sealed partial class Json : JsonSerializerContext;
 
     [JsonDerivedType(typeof(Circle), "circle")]
+    [JsonDerivedType(typeof(Square))]
     private record Shape;
+
+    private sealed record Square(int Side) : Shape;
+
+    private sealed record Note(string? Text, object? Tag);
+
+    private sealed class Page : List<int>
+    {
+        public int Total { get; set; }
+    }
 
     private sealed record Circle(int Radius) : Shape
     {

@@ -1,0 +1,73 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Lattice.Client.Core.Recipes;
+
+/// <summary>Reads each value back before it is stored.</summary>
+/// <param name="stored">The contract of the stored JSON.</param>
+/// <param name="compared">The contract with the members that have to come back.</param>
+internal sealed class CheckedJson<T>(JsonTypeInfo<T> stored, JsonTypeInfo<T> compared)
+{
+    public bool IgnoresCase => stored.Options.PropertyNameCaseInsensitive;
+
+    public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize(bytes.Span, stored)!;
+
+    /// <exception cref="NotSupportedException">The value would not come back.</exception>
+    public byte[] Serialize(T value)
+    {
+        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(value, stored);
+        T read = ReadBack(bytes);
+        if (bytes.AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(read, stored)))
+        {
+            return bytes;
+        }
+
+        // A member may differ each time, because it depends on the time or because its converter encrypts.
+        JsonElement written = JsonSerializer.SerializeToElement(value, compared);
+        JsonElement returned = JsonSerializer.SerializeToElement(read, compared);
+        JsonElement writtenAgain = JsonSerializer.SerializeToElement(value, compared);
+        return FindDifference(written, returned, writtenAgain) is { } path
+            ? throw new NotSupportedException(
+                $"Nothing was written, because {typeof(T).Name}{path} would be read with another value. A member needs a setter, a subclass "
+                    + "a name in its [JsonDerivedType], and a type such as a stack or BigInteger a JsonConverter."
+            )
+            : bytes;
+    }
+
+    /// <summary>Returns the path of the first member that is read otherwise, although it is always written alike.</summary>
+    private static string? FindDifference(JsonElement written, JsonElement read, JsonElement writtenAgain)
+    {
+        if (JsonElement.DeepEquals(written, read))
+        {
+            return null;
+        }
+
+        if (written.ValueKind == JsonValueKind.Object && read.ValueKind == JsonValueKind.Object)
+        {
+            foreach (JsonProperty member in written.EnumerateObject())
+            {
+                string? path = read.TryGetProperty(member.Name, out JsonElement other)
+                    ? FindDifference(member.Value, other, writtenAgain.GetProperty(member.Name))
+                    : "";
+                if (path is not null)
+                {
+                    return $".{member.Name}{path}";
+                }
+            }
+        }
+
+        return JsonElement.DeepEquals(written, writtenAgain) ? "" : null;
+    }
+
+    private T ReadBack(byte[] bytes)
+    {
+        try
+        {
+            return Deserialize(bytes);
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or JsonException)
+        {
+            throw new NotSupportedException($"Nothing was written, because this {typeof(T).Name} could not be read again: {e.Message}", e);
+        }
+    }
+}
