@@ -55,7 +55,7 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
             await _reopenedMoves.GetOrAdd(Encoding.UTF8.GetString(key).Split('/')[0], ReopenMovesAsync);
         }
 
-        await client.DeleteAsync(key);
+        await client.DeleteUncheckedAsync(key, CancellationToken.None);
     }
 
     /// <summary>Call it when all writes have ended.</summary>

@@ -1,7 +1,9 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Output;
+using Lattice.Client.Core.Erasures;
 using Lattice.Core.Replay;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Cli.Archives;
 
@@ -79,6 +81,19 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
         using RestoredState state = await source.RestoreOnceAsync(new ArchivedMoment(timeline, atMs));
         state.CheckRecords();
         await printReplay(ReplayReport.Of(state));
+        if (await FindProblemOfErasuresAsync(state, timeline.Header.ClusterId) is { } problem)
+        {
+            _hasUnreadableObjects = true;
+            await shell.Error.WriteLineAsync($"lattice: {problem} A restore needs it to leave erased grains out.");
+        }
+    }
+
+    private async Task<string?> FindProblemOfErasuresAsync(RestoredState state, ulong cluster)
+    {
+        ArchivedWithdrawals listed = await ArchivedWithdrawals.ReadAsync(source.Root, cluster);
+        bool isMissing =
+            listed.Numbers is [] && state.Records([]).Any(found => ErasureMarks.IsOfErasure(found.Key.Span, found.Record.Value.Span));
+        return isMissing ? "The archive lacks its list of erasures." : listed.Problem;
     }
 
     private async Task ExamineAsync(TimelineRange range, ulong sinceMs, bool isReplayed)

@@ -76,7 +76,9 @@ internal sealed class BackupLocation : IDisposable
             // Without this check, a forged plain backup could replace an encrypted one unnoticed.
             if (_givenKeyFile is not null && backup?.IsEncrypted != true && (IsInBucket || File.Exists(Address)))
             {
-                throw new ArchiveException("It is not encrypted. If that is as expected, leave out --key-file.");
+                throw new ArchiveException(
+                    "It is not encrypted. If that is as expected, leave out --key-file. An archive then uses [archive] key_file."
+                );
             }
 
             if (backup is null)

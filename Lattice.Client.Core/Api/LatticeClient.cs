@@ -311,7 +311,7 @@ public sealed partial class LatticeClient : ILatticeClient, IClientHistory, ILim
 
     private async Task<CommandResult> CheckAndSendAsync(Command command, CancellationToken cancellation)
     {
-        await IndexedStates.RequireNoIndexAsync(this, command, cancellation).ConfigureAwait(false);
+        await IndexedStates.CheckAsync(this, command, cancellation).ConfigureAwait(false);
         return await SendAsync(command, cancellation).ConfigureAwait(false);
     }
 

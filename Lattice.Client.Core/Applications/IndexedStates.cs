@@ -1,19 +1,57 @@
+using System.Text;
 using System.Text.Json;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Core.Applications;
 
 /// <summary>
-/// Keeps direct writes from states that have an index. Only a silo can compute their entries, so the index would miss the state, and a
-/// unique value could get a second owner. A delete does no harm, because lookups check each entry against its state.
+/// Keeps direct writes from making an index wrong. Only a silo can compute the entries of a state, so the index would miss it, and a unique
+/// value could get a second owner. The delete of a state does no harm, because lookups check each entry against its state.
 /// </summary>
 internal static class IndexedStates
 {
-    /// <summary>Other keys than those of states cost no request.</summary>
-    public static bool NeedsCheck(Command command) => !command.KeepsIndexes && command.Operations.Any(WritesState);
+    /// <summary>Other keys than those of states and entries cost no request.</summary>
+    public static bool NeedsCheck(Command command) =>
+        !command.KeepsIndexes && command.Operations.Any(static write => WritesState(write) || ChangesEntry(write));
 
-    /// <exception cref="LatticeException">The command would make an index wrong, or that could not be checked.</exception>
-    public static async Task RequireNoIndexAsync(ILatticeClient client, Command command, CancellationToken cancellation)
+    /// <summary>Deletes a record for a sender that keeps the indexes right. Returns whether it existed.</summary>
+    public static async Task<bool> DeleteUncheckedAsync(
+        this ILatticeClient client,
+        ReadOnlyMemory<byte> key,
+        CancellationToken cancellation
+    )
+    {
+        var delete = new Command([], [Operation.Delete(key)]) { KeepsIndexes = true };
+        return (await client.ExecuteAsync(delete, cancellation).ConfigureAwait(false)).Records[0] is not null;
+    }
+
+    /// <summary>Refuses to write an indexed state. A changed entry makes its index incomplete, so that the silos check it.</summary>
+    /// <exception cref="LatticeException">The command must not be sent.</exception>
+    public static async Task CheckAsync(ILatticeClient client, Command command, CancellationToken cancellation)
+    {
+        try
+        {
+            await RequireNoIndexAsync(client, command, cancellation).ConfigureAwait(false);
+            foreach (
+                string? index in command
+                    .Operations.Where(ChangesEntry)
+                    .Select(write => IndexedRecords.Of(write.Key.ToArray()).Index)
+                    .Distinct()
+            )
+            {
+                await client
+                    .DeleteUncheckedAsync(new IndexKeys(Encoding.UTF8.GetBytes(index!)).Progress, cancellation)
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (LatticeTimeoutException e)
+        {
+            // The write has not begun, so its outcome is known.
+            throw new LatticeUnavailableException(e.Message, e);
+        }
+    }
+
+    private static async Task RequireNoIndexAsync(ILatticeClient client, Command command, CancellationToken cancellation)
     {
         IEnumerable<IndexedRecords> written = command.Operations.Where(WritesState).Select(write => IndexedRecords.Of(write.Key.ToArray()));
         foreach (IndexedRecords states in written.Distinct())
@@ -38,6 +76,11 @@ internal static class IndexedStates
         && operation.Key.Span.IndexOf("/state/"u8) > 0
         && ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.State;
 
+    private static bool ChangesEntry(Operation operation) =>
+        operation.Kind != OperationKind.Get
+        && operation.Key.Span.IndexOf("/entries/"u8) > 0
+        && ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.IndexEntry;
+
     /// <summary>Any program may use keys of this form, and then has no layout, or no right to read one.</summary>
     private static async Task<Layout> ReadLayoutAsync(ILatticeClient client, string service, CancellationToken cancellation)
     {
@@ -48,11 +91,6 @@ internal static class IndexedStates
         catch (Exception e) when (e is InvalidDataException or NotSupportedException or JsonException or LatticeAccessException)
         {
             return Layout.None;
-        }
-        catch (LatticeTimeoutException e)
-        {
-            // The write has not begun, so its outcome is known.
-            throw new LatticeUnavailableException(e.Message, e);
         }
     }
 }

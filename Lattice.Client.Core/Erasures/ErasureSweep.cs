@@ -60,7 +60,7 @@ internal sealed class ErasureSweep(ILatticeClient client, string service, Erased
             {
                 await UnsubscribeAsync(found.Key.ToArray(), token).ConfigureAwait(false);
             }
-            else if (await client.DeleteAsync(found.Key, token).ConfigureAwait(false))
+            else if (await client.DeleteUncheckedAsync(found.Key, token).ConfigureAwait(false))
             {
                 removed.AddOrUpdate(found.Owner.Kind, 1, static (_, before) => before + 1);
             }

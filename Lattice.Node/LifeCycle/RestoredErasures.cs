@@ -30,7 +30,7 @@ internal static class RestoredErasures
         }
         else
         {
-            (options.Confirm ?? notices.Add)($"{unknown} They stay erased if another node has kept its data. Otherwise erase them again.");
+            (options.Confirm ?? notices.Add)($"{unknown} Erase them again, unless another node or the archive still has the list.");
         }
     }
 

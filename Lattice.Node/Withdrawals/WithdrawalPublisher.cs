@@ -10,6 +10,7 @@ internal sealed class WithdrawalPublisher(NodeWithdrawals own, ArchiveRoot root,
     private volatile Publication? _last;
     private volatile string? _failure;
     private long _checkedAt;
+    private bool _hasLooked;
 
     /// <summary>Why the archive lacks withdrawals; null if the last attempt has succeeded.</summary>
     public string? Failure => _failure;
@@ -22,6 +23,13 @@ internal sealed class WithdrawalPublisher(NodeWithdrawals own, ArchiveRoot root,
     {
         try
         {
+            // A node without a list may have been restored while the archive was away.
+            if (!own.IsUsed && !_hasLooked)
+            {
+                own.Learn((await ArchivedWithdrawals.ReadAsync(root, cluster)).List ?? WithdrawalList.None);
+                _hasLooked = true;
+            }
+
             if (own.IsUsed && (HasNews || await HasTargetChangedAsync()))
             {
                 await PublishAsync();

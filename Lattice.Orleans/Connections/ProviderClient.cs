@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Lattice.Client;
 using Lattice.Client.Core;
+using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.Recipes;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
@@ -51,7 +52,7 @@ internal sealed class ProviderClient(ILatticeClient inner, GrainCalls calls, Clo
     public Task<bool> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default)
     {
         using BackgroundWork.Scope? scope = EnterIfNoCaller();
-        return inner.DeleteAsync(key, cancellation);
+        return inner.DeleteUncheckedAsync(key, cancellation);
     }
 
     public Task<CompareAndSetResult> CompareAndSetAsync(

@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Orleans.TestingHost;
 using static Lattice.Orleans.Tests.OrderApplication;
@@ -181,13 +182,30 @@ public sealed class IndexTests(LatticeFixture lattice)
         await using OrderApplication shop = await StartAsync(lattice.Client);
         await Task.WhenAll(Enumerable.Range(0, 3).Select(n => shop[n].SetAsync(new Order { Customer = $"c{n}" })));
         await shop.StatusAsync("customer", status => status.IsComplete);
-        await lattice.Client.DeletePrefixAsync($"{shop.Service}/indexes/orders/Order/customer/entries/{{c1");
+        ScannedRecord entry = await lattice
+            .Client.ScanPrefixAsync($"{shop.Service}/indexes/orders/Order/customer/entries/{{c1")
+            .SingleAsync();
+        await lattice.Client.DeleteUncheckedAsync(entry.Key, CancellationToken.None);
         await lattice.Client.DeleteAsync($"{shop.Service}/state/order/order/2");
 
         Assert.Equal(new IndexCheck(2, 1, 1, 0), await shop.States.CheckIndexAsync<Order>("customer"));
 
         Assert.Equal(new IndexCheck(2, 0, 0, 0), await shop.States.CheckIndexAsync<Order>("customer"));
         Assert.Equal("1", await shop.FindAsync("customer", "c1"));
+    }
+
+    [Fact]
+    public async Task The_silos_replace_an_entry_that_was_deleted_by_hand_before_the_index_is_complete_again()
+    {
+        await using OrderApplication shop = await StartAsync(lattice.Client);
+        await shop[1].SetAsync(new Order { Code = "a" });
+        await shop.StatusAsync("code", status => status.IsComplete);
+        string entries = $"{shop.Service}/unique-indexes/orders/Order/code/entries/";
+
+        Assert.Equal(1, await lattice.Client.DeletePrefixAsync(entries));
+
+        await shop.StatusAsync("code", status => status.IsComplete);
+        Assert.Single(await lattice.Client.ScanPrefixAsync(entries).ToArrayAsync());
     }
 
     [Fact]

@@ -122,6 +122,18 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         await AssertOnlyAdaIsGoneAsync(cluster);
         Assert.Equal("0|0|0", CountRows(mirror));
 
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        cluster[1].Kill();
+        Directory.Move(Path.Combine(Target, "withdrawals"), _folder.File("list"));
+        Assert.Contains("lacks its list of erasures", cluster.Run("archive", "verify").Errors, StringComparison.Ordinal);
+
+        // A node that is restored without any list finds that of the archive later.
+        Directory.Delete(Path.GetDirectoryName(cluster.DataOf(1))!, recursive: true);
+        cluster.Succeed("restore", "1", _folder.File("backup"));
+        Directory.Move(_folder.File("list"), Path.Combine(Target, "withdrawals"));
+        cluster.StartAll();
+        Eventually.Holds(() => cluster.Run("get", $"shop/state/profile/{Ada}").ExitCode, code => code == 1, TimeSpan.FromMinutes(5));
+
         void AssertRefused(string reason, params string[] arguments) =>
             Assert.Contains(reason, cluster.Run(["grains", "erase", "shop", .. arguments, "--yes"]).Errors, StringComparison.Ordinal);
     }

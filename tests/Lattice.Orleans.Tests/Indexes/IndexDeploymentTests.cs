@@ -1,4 +1,6 @@
+using System.Text;
 using Lattice.Client;
+using Lattice.Grains.Requests;
 using Orleans.TestingHost;
 using static Lattice.Orleans.Tests.OrderApplication;
 
@@ -139,7 +141,8 @@ public sealed class IndexDeploymentTests
     public async Task A_unique_value_of_a_removed_grain_class_is_free_when_its_state_is_deleted()
     {
         await using OrderApplication shop = await StartWithOrderAsync(ByCode);
-        await _lattice.PutAsync($"{shop.Service}/unique-indexes/orders/Order/code/entries/{{b\0}}", "order/removed/1");
+        byte[] entry = Encoding.UTF8.GetBytes($"{shop.Service}/unique-indexes/orders/Order/code/entries/{{b\0}}");
+        await _lattice.ExecuteAsync(new Command([], [Operation.Put(entry, "order/removed/1"u8.ToArray())]) { KeepsIndexes = true });
 
         await shop["heir"].SetAsync(new Order { Code = "b" });
 
