@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.Erasures;
 using Lattice.Grains;
+using Lattice.Grains.Access;
 using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Import;
@@ -49,10 +51,15 @@ internal sealed class ErasedImport(ILatticeClient client, string file, TextWrite
             Erasure[] erasures = await new ErasureMarks(client, service).ReadAllAsync(ReadConsistency.Linearizable, CancellationToken.None);
             return new ErasedData(erasures.Select(erasure => erasure.Hash));
         }
-        catch (LatticeAccessException)
+        catch (LatticeAccessException e) when (e.Refusal == AccessRefusal.OutsideGrant)
         {
-            // Any program may use keys of this form, and then has no grant for the whole service.
-            return ErasedData.None;
+            string name = ByteText.Excerpt(service);
+            throw new LatticeAccessException(
+                e.Refusal,
+                $"The file may have erased grains. To leave them out, the token has to read '{name}/{Folders.Erasures}/'. "
+                    + "If these are no records of an Orleans application, add --allow-erased.",
+                e
+            );
         }
     }
 }

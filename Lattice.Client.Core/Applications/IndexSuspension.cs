@@ -13,9 +13,13 @@ internal sealed record IndexedRecords(string Service, string? Kind, string? Inde
     {
         string[] names = Encoding.UTF8.GetString(key).Split('/');
         string service = Uri.UnescapeDataString(names[0]);
-        return names[1] == Folders.States
-            ? new(service, $"{Uri.UnescapeDataString(names[2])}/{names[3]}/", Index: null)
-            : new(service, Kind: null, $"{string.Join('/', names[..5])}/");
+        return names switch
+        {
+            // The hash of a long id hides the kind.
+            [_, Folders.States, _] => new(service, Kind: "", Index: null),
+            [_, Folders.States, var name, var type, ..] => new(service, $"{Uri.UnescapeDataString(name)}/{type}/", Index: null),
+            _ => new(service, Kind: null, $"{string.Join('/', names[..5])}/"),
+        };
     }
 
     /// <summary>An index without kinds may be about to read any states.</summary>

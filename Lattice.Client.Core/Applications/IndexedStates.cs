@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Core.Applications;
@@ -74,23 +75,35 @@ internal static class IndexedStates
     private static bool WritesState(Operation operation) =>
         operation.Kind is not (OperationKind.Get or OperationKind.Delete)
         && operation.Key.Span.IndexOf("/state/"u8) > 0
-        && ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.State;
+        && (ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.State || IsOfLongId(operation.Key.Span));
+
+    private static bool IsOfLongId(ReadOnlySpan<byte> key) =>
+        Encoding.Latin1.GetString(key).Split('/') is [_, Folders.States, { Length: RecordKey.HashLength }];
 
     private static bool ChangesEntry(Operation operation) =>
         operation.Kind != OperationKind.Get
         && operation.Key.Span.IndexOf("/entries/"u8) > 0
         && ProviderRecords.KindOf(operation.Key.Span, value: []) == RecordKind.IndexEntry;
 
-    /// <summary>Any program may use keys of this form, and then has no layout, or no right to read one.</summary>
+    /// <summary>Any program may use keys of this form, and then has no layout.</summary>
     private static async Task<Layout> ReadLayoutAsync(ILatticeClient client, string service, CancellationToken cancellation)
     {
         try
         {
             return await new LayoutRecords(client, service).ReadAsync(cancellation).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is InvalidDataException or NotSupportedException or JsonException or LatticeAccessException)
+        catch (Exception e) when (e is InvalidDataException or NotSupportedException or JsonException)
         {
             return Layout.None;
+        }
+        catch (LatticeAccessException e) when (e.Refusal == AccessRefusal.OutsideGrant)
+        {
+            throw new LatticeAccessException(
+                e.Refusal,
+                $"The key may be that of a grain's state with an index. To check that, the token has to read '{service}/{Folders.Layout}'. "
+                    + "Nothing was written.",
+                e
+            );
         }
     }
 }

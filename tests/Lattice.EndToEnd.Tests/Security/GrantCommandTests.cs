@@ -18,6 +18,21 @@ public sealed class GrantCommandTests(GrantCommandTests.SharedNode node) : IClas
     private TestCluster Cluster => node.Cluster;
 
     [Fact]
+    public void A_token_that_cannot_see_indexes_and_erasures_writes_no_state()
+    {
+        const string Key = "app/state/profile/customer/ada";
+        string[] narrow = ["--token-file", Create("narrow", "--allow", "write:app/state/")];
+        string[] import = [.. narrow, "import", node.Files.PathOf("states.csv")];
+        File.WriteAllText(import[^1], $"key,value\n{Key},1\n");
+
+        Assert.Contains("has to read 'app/layout'", Cluster.Run([.. narrow, "put", Key, "1"]).Errors, StringComparison.Ordinal);
+        Assert.Contains("has to read 'app/{erasures}/'", Cluster.Run(import).Errors, StringComparison.Ordinal);
+
+        Assert.Equal(1, Cluster.Run("get", Key).ExitCode);
+        Cluster.Run([.. import, "--allow-erased"]).AssertSucceeded();
+    }
+
+    [Fact]
     public void Commands_beyond_a_grant_are_rejected_and_logged_and_the_advice_works()
     {
         string[] shop = ["--token-file", Create("shop", "--allow", "write:shop/")];

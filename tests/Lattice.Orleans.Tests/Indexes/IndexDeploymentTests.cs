@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Orleans.TestingHost;
 using static Lattice.Orleans.Tests.OrderApplication;
@@ -161,6 +162,10 @@ public sealed class IndexDeploymentTests
         await shop.StatusAsync("code", status => status.Obstacle?.Contains("is too long", StringComparison.Ordinal) == true);
         await shop[key].SetAsync(new Order { Code = "b" });
         Assert.Equal(key, await shop.FindAsync("code", "b"));
+        ScannedRecord state = await _lattice.ScanPrefixAsync($"{shop.Service}/state/").SingleAsync();
+        var direct = new Command([], [Operation.Put(state.Key, state.Record.Value)]);
+        Assert.True(IndexedStates.NeedsCheck(direct));
+        await Assert.ThrowsAsync<LatticeRequestException>(() => IndexedStates.CheckAsync(_lattice, direct, CancellationToken.None));
     }
 
     private static void ByCode(LatticeGrainStorageOptions options) => options.Index<Order>("code", order => order.Code, unique: true);
