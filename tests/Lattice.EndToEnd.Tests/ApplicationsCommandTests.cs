@@ -177,7 +177,9 @@ public sealed class ApplicationsCommandTests
 
     /// <summary>The state has an index, so only a command can write it, as the provider does.</summary>
     private static Task<CommandResult> StoreStateAsync(LatticeClient client, string state) =>
-        client.ExecuteAsync(new Command([], [Operation.Put("shop/state/items/cart/ann"u8.ToArray(), Encoding.UTF8.GetBytes(state))]));
+        client.ExecuteAsync(
+            new Command([], [Operation.Put("shop/state/items/cart/ann"u8.ToArray(), Encoding.UTF8.GetBytes(state))]) { KeepsIndexes = true }
+        );
 
     private static async Task StoreProvidersRecordsAsync(LatticeClient client)
     {

@@ -154,9 +154,9 @@ public sealed class IndexTests(LatticeFixture lattice)
         string key = $"{shop.Service}/state/order/order/b";
         const string Twin = """{"Code":"taken"}""";
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => lattice.Client.PutAsync(key, Twin));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => lattice.Client.CompareAndSetAsync(key, Expected.Absent, Twin));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => lattice.Client.Transaction().Put(key, Twin).CommitAsync());
+        await Assert.ThrowsAsync<LatticeRequestException>(() => lattice.Client.PutAsync(key, Twin));
+        await Assert.ThrowsAsync<LatticeRequestException>(() => lattice.Client.CompareAndSetAsync(key, Expected.Absent, Twin));
+        await Assert.ThrowsAsync<LatticeRequestException>(() => lattice.Client.Transaction().Put(key, Twin).CommitAsync());
 
         Assert.Null(await lattice.Client.GetAsync(key));
         Assert.NotEqual(0UL, await lattice.Client.PutAsync($"{shop.Service}/state/other/other/b", Twin));
@@ -168,7 +168,7 @@ public sealed class IndexTests(LatticeFixture lattice)
         await using OrderApplication shop = await StartAsync(lattice.Client);
         await shop["z"].SetAsync(new Order());
         byte[] key = Encoding.UTF8.GetBytes($"{shop.Service}/state/order/order/broken");
-        await lattice.Client.ExecuteAsync(new([], [Operation.Put(key, """{"Amount":"many"}"""u8.ToArray())]));
+        await lattice.Client.ExecuteAsync(new([], [Operation.Put(key, """{"Amount":"many"}"""u8.ToArray())]) { KeepsIndexes = true });
 
         Exception failure = await Assert.ThrowsAsync<InvalidOperationException>(() => KeysAsync(shop.States.ListAsync<Order>()));
 
