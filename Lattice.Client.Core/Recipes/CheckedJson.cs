@@ -28,8 +28,8 @@ internal sealed class CheckedJson<T>(JsonTypeInfo<T> stored, JsonTypeInfo<T> com
         JsonElement writtenAgain = JsonSerializer.SerializeToElement(value, compared);
         return FindDifference(written, returned, writtenAgain) is { } path
             ? throw new NotSupportedException(
-                $"Nothing was written, because {typeof(T).Name}{path} would be read with another value. A member needs a setter, a subclass "
-                    + "a name in its [JsonDerivedType], and a type such as a stack or BigInteger a JsonConverter."
+                $"Nothing was written, because {typeof(T).Name}{path} would be read with another value. A member needs a setter, "
+                    + "a subclass a name in its [JsonDerivedType], and a type such as a stack or BigInteger a JsonConverter."
             )
             : bytes;
     }
