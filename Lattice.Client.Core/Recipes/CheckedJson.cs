@@ -15,23 +15,31 @@ internal sealed class CheckedJson<T>(JsonTypeInfo<T> stored, JsonTypeInfo<T> com
     /// <exception cref="NotSupportedException">The value would not come back.</exception>
     public byte[] Serialize(T value)
     {
-        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(value, stored);
+        (HiddenState hidden, HiddenState hiddenInRead) = (new(), new());
+        byte[] bytes = hidden.Serialize(value, stored);
         T read = ReadBack(bytes);
-        if (bytes.AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(read, stored)))
+        if (!bytes.AsSpan().SequenceEqual(hiddenInRead.Serialize(read, stored)))
         {
-            return bytes;
+            RequireSameMembers(value, read);
         }
 
+        hidden.RequireAllIn(hiddenInRead);
+        return bytes;
+    }
+
+    private void RequireSameMembers(T value, T read)
+    {
         // A member may differ each time, because it depends on the time or because its converter encrypts.
         JsonElement written = JsonSerializer.SerializeToElement(value, compared);
         JsonElement returned = JsonSerializer.SerializeToElement(read, compared);
         JsonElement writtenAgain = JsonSerializer.SerializeToElement(value, compared);
-        return FindDifference(written, returned, writtenAgain) is { } path
-            ? throw new NotSupportedException(
+        if (FindDifference(written, returned, writtenAgain) is { } path)
+        {
+            throw new NotSupportedException(
                 $"Nothing was written, because {typeof(T).Name}{path} would be read with another value. A member needs a setter, "
                     + "a subclass a name in its [JsonDerivedType], and a type such as a stack or BigInteger a JsonConverter."
-            )
-            : bytes;
+            );
+        }
     }
 
     /// <summary>Returns the path of the first member that is read otherwise, although it is always written alike.</summary>
@@ -54,6 +62,17 @@ internal sealed class CheckedJson<T>(JsonTypeInfo<T> stored, JsonTypeInfo<T> com
                     return $".{member.Name}{path}";
                 }
             }
+        }
+
+        if (written.ValueKind == JsonValueKind.Array && read.ValueKind == JsonValueKind.Array)
+        {
+            return written.GetArrayLength() != read.GetArrayLength()
+                ? ""
+                : written
+                    .EnumerateArray()
+                    .Zip(read.EnumerateArray(), writtenAgain.EnumerateArray())
+                    .Select((item, index) => FindDifference(item.First, item.Second, item.Third) is { } path ? $"[{index}]{path}" : null)
+                    .FirstOrDefault(path => path is not null);
         }
 
         return JsonElement.DeepEquals(written, writtenAgain) ? "" : null;

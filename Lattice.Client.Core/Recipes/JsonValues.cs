@@ -12,7 +12,8 @@ internal static class JsonValues
 {
     public const string NeedsReflection = "Pass a JsonTypeInfo from a source-generated context.";
 
-    private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    public const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
     private const string CopesWithTrimming = "A member whose field was trimmed is not set, and the write then checks what comes back.";
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, Tuple<JsonSerializerOptions, JsonSerializerOptions>> Derived = [];
@@ -95,6 +96,7 @@ internal static class JsonValues
     /// <summary>These members would be missing in the JSON, so a comparison of JSON cannot find them.</summary>
     private static void RefuseLostMembers(JsonTypeInfo type)
     {
+        HiddenState.Watch(type);
         Type declared = type.Type;
         if (type is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } && !declared.IsSealed)
         {

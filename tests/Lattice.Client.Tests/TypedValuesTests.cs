@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Numerics;
+using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -122,6 +123,12 @@ public sealed partial class TypedValuesTests
         await AssertRefusedAsync(new Ledger().Add(7), "Ledger.Entries would be read", Json.Default.Ledger);
         await AssertRefusedAsync<Shape>(new Square(Side: 2), "Shape.Side would be read", Json.Default.Shape);
         await AssertRefusedAsync(new ReadOnlyCollection<int>([1]), "could not be read again", Json.Default.ReadOnlyCollectionInt32);
+        await AssertRefusedAsync(new Safe(pin: 7), "Safe._pin is not public", Json.Default.Safe);
+        await AssertRefusedAsync(new Safe { Owner = "ada" }, "Safe.Owner is not public", Json.Default.Safe);
+        await AssertRefusedAsync(new Safe().Visit(), "Visitor.Visits is not public", Json.Default.Safe);
+        await AssertRefusedAsync(new StringBuilder("text"), "without its text", Json.Default.StringBuilder);
+        await AssertRefusedAsync(new HashSet<string>(StringComparer.OrdinalIgnoreCase), "its comparer", Json.Default.HashSetString);
+        await AssertRefusedAsync<Timed[]>([new(new Stack<int>([1, 2]))], "[0].Steps[0] would be read", Json.Default.TimedArray);
         await AssertRefusedAsync(new Page { Total = 9 }, "without Total", Json.Default.Page);
 
         Assert.Empty(await _client.ScanAsync().ToArrayAsync());
@@ -134,6 +141,24 @@ public sealed partial class TypedValuesTests
                 Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
             }
         }
+    }
+
+    [Fact]
+    public async Task Hidden_state_that_comes_back_or_is_excluded_is_no_loss()
+    {
+        var values = new LatticeValues<Labels>(_client, "labels/");
+        var labels = new Labels
+        {
+            Name = "ada",
+            Plain = new(StringComparer.Ordinal) { "a" },
+        };
+        labels.Counts["Tea"] = 1;
+        labels.Use();
+
+        await values.PutAsync("a", labels);
+
+        Labels read = (await values.GetAsync("a"))!.Value;
+        Assert.Equal(("ada", 1, 2), (read.Name, read.Counts["TEA"], read.Use()));
     }
 
     [Fact]
@@ -174,6 +199,10 @@ public sealed partial class TypedValuesTests
     [JsonSerializable(typeof(BigInteger))]
     [JsonSerializable(typeof(Stack<int>))]
     [JsonSerializable(typeof(Ledger))]
+    [JsonSerializable(typeof(Safe))]
+    [JsonSerializable(typeof(StringBuilder))]
+    [JsonSerializable(typeof(HashSet<string>))]
+    [JsonSerializable(typeof(Timed[]))]
     private sealed partial class Json : JsonSerializerContext;
 
     [JsonDerivedType(typeof(Circle), "circle")]
@@ -217,6 +246,67 @@ public sealed partial class TypedValuesTests
         {
             _entries.Add(entry);
             return this;
+        }
+    }
+
+    private sealed class Timed(Stack<int> steps)
+    {
+        private readonly long _began = Stopwatch.GetTimestamp();
+
+        public Stack<int> Steps { get; } = steps;
+
+        public long Age => Stopwatch.GetTimestamp() - _began;
+    }
+
+    private sealed class Safe
+    {
+        private readonly int _pin;
+        private readonly Visitor _guard = new();
+
+        public Safe() { }
+
+        public Safe(int pin) => _pin = pin;
+
+        internal string? Owner { get; init; }
+
+        public bool Opens(int pin) => pin == _pin;
+
+        public Safe Visit()
+        {
+            _guard.Visit();
+            return this;
+        }
+    }
+
+    private sealed class Labels
+    {
+        private readonly Lock _lock = new();
+        private string _name = "";
+
+        [JsonInclude]
+        private int _uses;
+
+        [JsonIgnore]
+        private Guid _session;
+
+        public string Name
+        {
+            get => _name;
+            set => _name = value.Trim();
+        }
+
+        public HashSet<string> Plain { get; init; } = [];
+
+        [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+        public Dictionary<string, int> Counts { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public int Use()
+        {
+            lock (_lock)
+            {
+                _session = _session == Guid.Empty ? Guid.NewGuid() : _session;
+                return ++_uses;
+            }
         }
     }
 
