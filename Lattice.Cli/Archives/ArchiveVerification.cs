@@ -1,7 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Output;
-using Lattice.Client.Core.Erasures;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Replay;
 using Lattice.Node.Withdrawals;
 
@@ -91,9 +91,8 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
     private async Task<string?> FindProblemOfErasuresAsync(RestoredState state, ulong cluster)
     {
         ArchivedWithdrawals listed = await ArchivedWithdrawals.ReadAsync(source.Root, cluster);
-        bool isMissing =
-            listed.Numbers is [] && state.Records([]).Any(found => ErasureMarks.IsOfErasure(found.Key.Span, found.Record.Value.Span));
-        return isMissing ? "The archive lacks its list of erasures." : listed.Problem;
+        bool isNeedless = listed.Numbers is [] && state.Records([]).All(found => ProviderRecords.ServiceOfData(found.Key.Span) is null);
+        return isNeedless ? null : listed.Problem;
     }
 
     private async Task ExamineAsync(TimelineRange range, ulong sinceMs, bool isReplayed)

@@ -112,7 +112,7 @@ internal static class RestoreCommand
                 }
 
                 ReplayReport replay = await source.ExportAsync(moment);
-                options = await source.AddWithdrawalsAsync(options with { IsReplay = true }, $"{header.ClusterId:x16}");
+                options = await source.AddWithdrawalsAsync(options, $"{header.ClusterId:x16}");
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);
 

@@ -166,6 +166,10 @@ public sealed class LatticeAdminClient
     internal Task<bool> ResumeAsync(string who, CancellationToken cancellation) =>
         _calls.CallOnceAsync(AdminCalls.Resume, new ResumeArguments(who), cancellation);
 
+    /// <summary>Lets a cluster serve that was restored without its list of erasures. Returns false if it has not waited for one.</summary>
+    internal Task<bool> AllowErasedAsync(string who, CancellationToken cancellation) =>
+        _calls.CallOnceAsync(AdminCalls.AllowErased, new ResumeArguments(who), cancellation);
+
     /// <summary>Starts a backup of some groups of a node.</summary>
     internal Task<BackupTicket> OpenGroupBackupAsync(int node, Guid id, string who, uint[] groups, CancellationToken cancellation) =>
         _calls.CallNodeAsync(

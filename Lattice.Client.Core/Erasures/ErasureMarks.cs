@@ -29,10 +29,6 @@ internal sealed class ErasureMarks(ILatticeClient client, string service)
     private readonly byte[] _closed = [.. RecordKey.Prefix(service), .. Encoding.ASCII.GetBytes($"{Folders.Erasures}/closed/")];
     private readonly byte[] _done = [.. RecordKey.Prefix(service), .. Encoding.ASCII.GetBytes($"{Folders.Erasures}/done/")];
 
-    /// <summary>Whether a record is the mark of an erasure that can no longer be refused.</summary>
-    public static bool IsOfErasure(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        ProviderRecords.KindOf(key, value) == RecordKind.Erasure && !value.SequenceEqual(Encode(0));
-
     public Task<Dictionary<string, ulong>> ReadClosedAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         ReadAsync(_closed, consistency, cancellation);
 

@@ -47,6 +47,9 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     /// </summary>
     public static bool Match(ulong one, ulong other) => one == other || (one == 0 && IsFirst(other)) || (other == 0 && IsFirst(one));
 
+    /// <summary>Whether no recovery has begun it.</summary>
+    public static bool IsFirst(ulong id) => id % 2 == 0;
+
     public static string Format(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
@@ -134,8 +137,6 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     }
 
     public override string ToString() => Format(Id);
-
-    private static bool IsFirst(ulong id) => id % 2 == 0;
 
     private static bool IsLater(Branch one, Branch other) => (one.BeganMs, one.Id).CompareTo((other.BeganMs, other.Id)) > 0;
 

@@ -5,6 +5,6 @@ internal interface IErasureGate
 {
     bool IsOpen { get; }
 
-    /// <summary>Returns whether it has opened within a time.</summary>
-    Task<bool> WaitAsync(TimeSpan timeout);
+    /// <summary>Returns why it has not opened within a time; null if it has.</summary>
+    Task<string?> WaitAsync(TimeSpan timeout);
 }

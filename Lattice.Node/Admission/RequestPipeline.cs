@@ -74,10 +74,12 @@ internal sealed class RequestPipeline(
 
     private async ValueTask<ReplyFrame> ServeBatchAsync(Requester client, RequestFrame request)
     {
-        if (erasures is { IsOpen: false } && !await erasures.WaitAsync(TimeSpan.FromMilliseconds(request.TimeoutMs)).ConfigureAwait(false))
+        if (
+            erasures is { IsOpen: false }
+            && await erasures.WaitAsync(TimeSpan.FromMilliseconds(request.TimeoutMs)).ConfigureAwait(false) is { } obstacle
+        )
         {
-            const string Message = "The node first removes the erased grains that a recovery may have brought back. Nothing was done.";
-            return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Overloaded, Message = Message });
+            return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Overloaded, Message = obstacle });
         }
 
         var batch = new ShardRequest

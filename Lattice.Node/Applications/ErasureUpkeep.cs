@@ -2,6 +2,7 @@ using Lattice.Client;
 using Lattice.Client.Core.Applications;
 using Lattice.Client.Core.Erasures;
 using Lattice.Core.Catalog;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Threading;
@@ -26,6 +27,8 @@ internal sealed partial class ErasureUpkeep(
     ILogger<ErasureUpkeep> logger
 ) : PeriodicService(Interval, background, logger), IErasureGate
 {
+    private const string Removing = "The node first removes the erased grains that a recovery may have brought back. Nothing was done.";
+
     // A search reads all keys of an application's grains.
     private const int PausePerDuration = 10;
 
@@ -42,23 +45,37 @@ internal sealed partial class ErasureUpkeep(
     private TimeSpan _pause = ShortestPause;
     private string? _purge;
 
-    public bool IsOpen => withdrawals.Current.Erasures.Length == 0 || IsChecked;
+    public bool IsOpen => !withdrawals.IsDoubted && (withdrawals.Current.Erasures.Length == 0 || IsChecked);
 
     private bool IsChecked => _checked is { } data && data.History == host.HistoryId && data.OpenedAt == host.OpenedAt;
 
-    public async Task<bool> WaitAsync(TimeSpan timeout)
+    private bool MayHaveRestoredErased =>
+        !History.IsFirst(host.HistoryId) && host.Placement.Purged?.StartsWith($"{host.HistoryId} ", StringComparison.Ordinal) != true;
+
+    public async Task<string?> WaitAsync(TimeSpan timeout)
     {
+        if (withdrawals.IsDoubted)
+        {
+            return NodeWithdrawals.Doubt;
+        }
+
         for (long began = _time.GetTimestamp(); !IsOpen && _time.GetElapsedTime(began) < timeout; )
         {
             await Task.Delay(Interval / 20, _time).ConfigureAwait(false);
         }
 
-        return IsOpen;
+        return IsOpen ? null : Removing;
     }
 
     /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        if (withdrawals.IsDoubted)
+        {
+            _checked = null;
+            return;
+        }
+
         (Withdrawal[] all, var data) = (withdrawals.Current.Erasures, new Checked(host.HistoryId, host.OpenedAt));
         try
         {
@@ -176,7 +193,7 @@ internal sealed partial class ErasureUpkeep(
         }
     }
 
-    /// <summary>A group without a leader, or a full disk, must not keep clients from all other records for ever.</summary>
+    /// <summary>After a plain restart, a group without a leader or a full disk must not keep clients from all other records.</summary>
     private void NoteFailure(LatticeException failure, Checked data)
     {
         if (IsChecked)
@@ -189,7 +206,7 @@ internal sealed partial class ErasureUpkeep(
         if (_failingSince is { } since && _time.GetElapsedTime(since) > LongestGate)
         {
             LogFailed(failure.Message);
-            (_checked, _completed, _failingSince) = (data, [], null);
+            (_checked, _completed, _failingSince) = (MayHaveRestoredErased ? null : data, [], null);
         }
     }
 
@@ -199,7 +216,7 @@ internal sealed partial class ErasureUpkeep(
     [LoggerMessage(Level = LogLevel.Information, Message = "The files of this node no longer have the bytes of erased grains")]
     private partial void LogPurged();
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Records of erased grains may still be readable. The node tries again. {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The records of erased grains could not be deleted. The node tries again. {Reason}")]
     private partial void LogFailed(string reason);
 
     /// <summary>The data in which the node has found no erased record.</summary>

@@ -59,7 +59,19 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.CompactEtcd, (a, _) => etcd.CompactAsync(a.Revision));
         calls.Map(AdminCalls.ImportEtcd, ImportEtcdAsync);
         calls.Map(AdminCalls.Erase, (a, _) => erasures.AddAsync(a));
+        calls.Map(AdminCalls.AllowErased, (a, caller) => AllowErasedAsync(caller.Describe(a.Who)));
         return calls;
+    }
+
+    private async Task<bool> AllowErasedAsync(string who)
+    {
+        bool hasWaited = await erasures.AllowErasedAsync();
+        if (hasWaited)
+        {
+            _ = audit.NoteAsync(new AuditEvent(time.GetUtcNow(), who, "resume without the list of erasures", "done", "", Guid.Empty));
+        }
+
+        return hasWaited;
     }
 
     private async Task<EtcdResult> ImportEtcdAsync(EtcdImport import, Caller caller)

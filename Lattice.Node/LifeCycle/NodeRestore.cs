@@ -33,14 +33,8 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
     /// <summary>The withdrawals in the archives; null if none has a list of them.</summary>
     public WithdrawalList? Archived { get; init; }
 
-    /// <summary>Whether an archive was read. That of a cluster without tokens has no list until the first erasure.</summary>
-    public bool HasReadArchive { get; init; }
-
-    /// <summary>Why an archive's list of withdrawals was not read; null if all were.</summary>
+    /// <summary>Why the archive that the operator has named lacks erasures; null if it has all.</summary>
     public string? UnreadList { get; init; }
-
-    /// <summary>Whether the backup is a moment that was replayed from an archive.</summary>
-    public bool IsReplay { get; init; }
 
     /// <summary>Whether the operator accepts that erased grains may return.</summary>
     public bool AllowsErased { get; init; }
@@ -56,14 +50,7 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
 
     /// <summary>Adds the withdrawals of an archive.</summary>
     public RestoreOptions With(ArchivedWithdrawals? found) =>
-        found is null
-            ? this
-            : this with
-            {
-                HasReadArchive = true,
-                UnreadList = UnreadList ?? found.Problem,
-                Archived = found.List is { } list ? Archived?.Union(list) ?? list : Archived,
-            };
+        found?.List is { } list ? this with { Archived = Archived?.Union(list) ?? list } : this;
 }
 
 /// <summary>A node after a restore.</summary>
@@ -318,19 +305,11 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         WithdrawalList carried = lists.OfType<WithdrawalList>().Aggregate(WithdrawalList.None, (one, other) => one.Union(other));
         using SnapshotFileReader reader = SnapshotFile.Open(disk, snapshot);
         var tokens = new RestoredTokens(ReadSystemRecord(reader, SystemValue.TokensKey), options.FileTokens, carried, now);
-        if (tokens.Withdrawals.Count > 0)
-        {
-            WithdrawalFile.Write(disk, _staging.Prepared, tokens.Withdrawals);
-        }
-
         List<string> notices = [];
-        Action<string> tell = options.Confirm ?? notices.Add;
-        bool hasList = options.HasReadArchive || _checks.HasDataOf(manifest);
-        if (RestoredErasures.DescribeUnknown(reader, manifest.TakenAt, hasList ? carried : null, options.UnreadList) is { } unknown)
-        {
-            RestoredErasures.Report(unknown, options, notices);
-        }
-
+        bool hasOwnList = _checks.HasDataOf(manifest) && ofNode?.Doubts.Contains(manifest.ClusterId) != true;
+        var erasures = new RestoredErasures(options, hasArchive: settings.Archive.Target.Length > 0, notices);
+        Withdrawal coverage = erasures.Check(reader, manifest, carried, hasOwnList);
+        WithdrawalFile.Write(disk, _staging.Prepared, tokens.Withdrawals.WithoutCoverage().With([coverage]));
         if (settings.Security.TokensFile.Length == 0)
         {
             return notices;
@@ -342,7 +321,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
             areLaterOnesListed && ofNode is not null && _checks.HasDataOf(manifest) && !(carried.ForgottenUntil >= manifest.TakenAt);
         if (!areAllKnown && tokens.DescribeValid(manifest.TakenAt, areLaterOnesListed && options.Archived is not null) is { } valid)
         {
-            tell(valid);
+            (options.Confirm ?? notices.Add)(valid);
         }
 
         return notices;

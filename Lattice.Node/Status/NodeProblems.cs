@@ -6,6 +6,7 @@ using Lattice.Core.Reports;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Status;
 
@@ -19,6 +20,7 @@ internal sealed class NodeProblems(
     OtherHistories histories,
     RebuildNotice rebuild,
     ArchiveState archive,
+    NodeWithdrawals withdrawals,
     INodeCredentials credentials,
     IEtcdHost etcd
 )
@@ -37,6 +39,11 @@ internal sealed class NodeProblems(
             yield return "The cluster answers no client, because 'lattice admin promote' on a standby has asked it to pause. "
                 + "If that command ends without success, the cluster serves again within a minute, provided that it reaches its archive. "
                 + "Otherwise make sure that the standby does not serve, and run 'lattice admin resume'.";
+        }
+
+        if (withdrawals.IsDoubted)
+        {
+            yield return NodeWithdrawals.Doubt;
         }
 
         if (archive.SecondPrimary is { } secondPrimary)

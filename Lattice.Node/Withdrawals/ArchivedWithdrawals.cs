@@ -3,19 +3,26 @@ using Lattice.Archive.Timelines;
 namespace Lattice.Node.Withdrawals;
 
 /// <summary>The withdrawals of a cluster in an archive.</summary>
+/// <param name="Cluster">The id of that cluster.</param>
 /// <param name="Numbers">The objects that were found, including unreadable ones.</param>
 /// <param name="List">The union of the readable ones; null if there is none.</param>
-public sealed record ArchivedWithdrawals(IReadOnlyList<long> Numbers, WithdrawalList? List)
+public sealed record ArchivedWithdrawals(ulong Cluster, IReadOnlyList<long> Numbers, WithdrawalList? List)
 {
-    /// <summary>Why the list was not read; null if it was, or if there is none.</summary>
+    /// <summary>Why erasures of the cluster may be missing; null if the list has all.</summary>
     public string? Problem =>
-        List is null && Numbers is [_, ..] ? "The archive's list of erasures cannot be read. The key file may lack its key." : null;
+        this switch
+        {
+            { Numbers: [] } => "The archive lacks its list of erasures, in the folder 'withdrawals'. Version 0.6.0 has written none.",
+            { List: null } => "The archive's list of erasures cannot be read. The key file may lack its key.",
+            _ when !List.IsCompleteFor(ListCoverage.IdOf(Cluster)) => "The archive's cluster was restored without its list of erasures.",
+            _ => null,
+        };
 
     /// <exception cref="IOException">The target has failed.</exception>
     public static async Task<ArchivedWithdrawals> ReadAsync(ArchiveRoot root, ulong cluster)
     {
         (long[] numbers, List<WithdrawalList> lists) = await root.WithdrawalsOf(cluster)
             .ReadAsync(json => WithdrawalList.Decode(json.Span));
-        return new ArchivedWithdrawals(numbers, lists.Count == 0 ? null : lists.Aggregate((one, other) => one.Union(other)));
+        return new ArchivedWithdrawals(cluster, numbers, lists.Count == 0 ? null : lists.Aggregate((one, other) => one.Union(other)));
     }
 }

@@ -6,7 +6,7 @@ using Lattice.Protocol.Calls;
 
 namespace Lattice.Node.Withdrawals;
 
-/// <summary>Answers <see cref="AdminCalls.Erase"/>.</summary>
+/// <summary>Answers <see cref="AdminCalls.Erase"/> and <see cref="AdminCalls.AllowErased"/>.</summary>
 internal sealed class ErasureWithdrawals(ReplicaHost host, NodeWithdrawals own, WithdrawalExchange exchange)
 {
     private const int MaxServiceLength = 256;
@@ -30,6 +30,19 @@ internal sealed class ErasureWithdrawals(ReplicaHost host, NodeWithdrawals own, 
         );
         await exchange.SaveEverywhereAsync();
         return new EraseReply(atMs, Refusal: null, LacksArchive: !await exchange.TryArchiveAsync());
+    }
+
+    /// <summary>Returns whether the cluster has waited for a list of erasures.</summary>
+    public async Task<bool> AllowErasedAsync()
+    {
+        if (!own.IsDoubted)
+        {
+            return false;
+        }
+
+        own.EndDoubt();
+        await exchange.SaveEverywhereAsync();
+        return true;
     }
 
     private string? FindRefusal(EraseArguments erasure)

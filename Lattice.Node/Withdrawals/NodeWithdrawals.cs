@@ -7,6 +7,11 @@ namespace Lattice.Node.Withdrawals;
 /// <summary>The withdrawals that this node knows: from its file, its own state, its peers and the archives. Thread-safe.</summary>
 internal sealed partial class NodeWithdrawals
 {
+    public const string Doubt =
+        "The cluster answers no client, because it was restored without the list of the grains that were erased after the backup. "
+        + "It serves once it reaches its archive, or a node that has kept its data. If there is none, run "
+        + "'lattice admin resume --allow-erased', and repeat those erasures.";
+
     private readonly NodeInfo _node;
     private readonly ReplicaHost _host;
     private readonly IWithdrawalSource[] _sources;
@@ -27,8 +32,8 @@ internal sealed partial class NodeWithdrawals
         _current = _saved ?? WithdrawalList.None;
     }
 
-    /// <summary>False while the node has neither tokens nor a withdrawal. It then keeps no list on its disk or in its archive.</summary>
-    public bool IsUsed => HasTokens || _current.Count > 0;
+    /// <summary>Whether the data was restored without the list of later erasures, and no node or archive has given it since.</summary>
+    public bool IsDoubted => IsInDoubt(_current);
 
     public bool HasTokens => _sources.Length > 0;
 
@@ -43,9 +48,14 @@ internal sealed partial class NodeWithdrawals
     {
         lock (_change)
         {
-            return _current = _current.With(_sources.SelectMany(source => source.FindNew()));
+            WithdrawalList list = _current.With(_sources.SelectMany(source => source.FindNew()));
+            bool isComplete = _host.Catalog.IsBootstrapped && !IsInDoubt(list);
+            return _current = isComplete ? list.With([ListCoverage.Complete(ListCoverage.IdOf(_host.Catalog.ClusterId))]) : list;
         }
     }
+
+    /// <summary>Takes the list as complete.</summary>
+    public void EndDoubt() => Learn(WithdrawalList.None.With(_current.Doubts.Select(ListCoverage.Complete)));
 
     /// <summary>Adds the list of a peer or an archive, and returns all.</summary>
     public WithdrawalList Learn(WithdrawalList other)
@@ -67,7 +77,7 @@ internal sealed partial class NodeWithdrawals
             WithdrawalList list = Renew();
 
             // A restore trusts the file to be complete, which an empty node cannot promise.
-            if (!IsUsed || list == _saved || !_host.Catalog.IsBootstrapped)
+            if (list == _saved || !_host.Catalog.IsBootstrapped)
             {
                 return;
             }
@@ -84,6 +94,10 @@ internal sealed partial class NodeWithdrawals
             }
         }
     }
+
+    private bool IsInDoubt(WithdrawalList list) =>
+        list.Doubts is [_, ..] clusters
+        && (_host.Catalog is not { IsBootstrapped: true } catalog || clusters.Contains(ListCoverage.IdOf(catalog.ClusterId)));
 
     private WithdrawalList? TryRead()
     {

@@ -84,7 +84,7 @@ internal sealed partial class WithdrawalExchange(
     /// <summary>A node that cannot join the later history stops for good, and may have the only copy of a withdrawal.</summary>
     public async Task BeforeCloseAsync(CancellationToken stopping)
     {
-        if (!own.IsUsed || !host.History.HasEnded)
+        if (!host.History.HasEnded)
         {
             return;
         }
@@ -112,7 +112,7 @@ internal sealed partial class WithdrawalExchange(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         own.Save();
-        if (own.IsUsed && (_askedWithLessons != own.Lessons || HasPassed(_askedAt, RetryInterval)))
+        if (_askedWithLessons != own.Lessons || HasPassed(_askedAt, RetryInterval))
         {
             (_askedAt, _askedWithLessons) = (time.GetTimestamp(), own.Lessons);
             await AskAsync(UntoldPeers).WaitAsync(stopping);
@@ -156,7 +156,12 @@ internal sealed partial class WithdrawalExchange(
             own.Learn(WithdrawalList.Decode(answer.Result.Span));
         }
 
-        // Nodes up to version 0.6.0 do not know the request. They get withdrawals through the log.
+        // Nodes up to version 0.6.0 do not know the request. They get withdrawals through the log, and their cluster has erased nothing.
+        if (answer.Kind == OutcomeKind.Malformed)
+        {
+            own.EndDoubt();
+        }
+
         if (answer.Kind is OutcomeKind.Done or OutcomeKind.Malformed)
         {
             _told[peer] = lessons;

@@ -28,6 +28,9 @@ public sealed class WithdrawalList
 
     internal Withdrawal[] Erasures => field ??= [.. Entries.Where(entry => entry is { Kind: Withdrawal.Erased, Service: not null })];
 
+    /// <inheritdoc cref="ListCoverage.FindDoubts"/>
+    internal string[] Doubts => field ??= ListCoverage.FindDoubts(this);
+
     private ILookup<string, Withdrawal> ByOrigin => field ??= Entries.ToLookup(entry => OriginOf(entry.Hash), StringComparer.Ordinal);
 
     /// <exception cref="InvalidDataException">The bytes are no list. The message continues a sentence about them.</exception>
@@ -55,6 +58,8 @@ public sealed class WithdrawalList
 
     /// <summary>Returns the same object if the entries add nothing.</summary>
     internal WithdrawalList With(IEnumerable<Withdrawal> entries) => With(entries, forgottenUntil: null);
+
+    internal WithdrawalList Where(Func<Withdrawal, bool> isKept) => None.With(Entries.Where(isKept), ForgottenUntil);
 
     internal Withdrawal? Find(string kind, string hash) => _entries.GetValueOrDefault((kind, hash, 0UL));
 

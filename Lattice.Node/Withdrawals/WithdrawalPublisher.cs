@@ -10,27 +10,19 @@ internal sealed class WithdrawalPublisher(NodeWithdrawals own, ArchiveRoot root,
     private volatile Publication? _last;
     private volatile string? _failure;
     private long _checkedAt;
-    private bool _hasLooked;
 
     /// <summary>Why the archive lacks withdrawals; null if the last attempt has succeeded.</summary>
     public string? Failure => _failure;
 
     /// <summary>Whether the node knows withdrawals that the archive may lack.</summary>
-    public bool HasNews => own.IsUsed && own.Renew() != _last?.List;
+    public bool HasNews => own.Renew() != _last?.List;
 
     /// <summary>Never throws. A failure is kept in <see cref="Failure"/>, and the next call tries again.</summary>
     public async Task TryPublishAsync()
     {
         try
         {
-            // A node without a list may have been restored while the archive was away.
-            if (!own.IsUsed && !_hasLooked)
-            {
-                own.Learn((await ArchivedWithdrawals.ReadAsync(root, cluster)).List ?? WithdrawalList.None);
-                _hasLooked = true;
-            }
-
-            if (own.IsUsed && (HasNews || await HasTargetChangedAsync()))
+            if (HasNews || await HasTargetChangedAsync())
             {
                 await PublishAsync();
             }

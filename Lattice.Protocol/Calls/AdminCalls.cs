@@ -42,6 +42,7 @@ internal static class AdminCalls
     public static readonly AdminCall<EtcdCompaction, EtcdResult> CompactEtcd = new("IEtcdGrain.Compact", LatticeRole.Write);
     public static readonly AdminCall<EtcdImport, EtcdResult> ImportEtcd = new("IEtcdGrain.Import");
     public static readonly AdminCall<EraseArguments, EraseReply> Erase = new("INodeGrain.Erase", LatticeRole.Write);
+    public static readonly AdminCall<ResumeArguments, bool> AllowErased = new("INodeGrain.AllowErased");
 }
 
 internal sealed record NoArguments

@@ -6,7 +6,7 @@ using Lattice.Grains;
 
 namespace Lattice.Cli.Commands.Admin;
 
-/// <summary><c>lattice admin resume</c>: lets a primary serve that has paused for a promotion.</summary>
+/// <summary><c>lattice admin resume</c>: lets a cluster serve that waits for a promotion, or for a list of erasures.</summary>
 internal static class ResumeCommand
 {
     private const string Warning =
@@ -18,11 +18,15 @@ internal static class ResumeCommand
     public static Command Create(Shell shell)
     {
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
+        Option<bool> allowErased = CommonOptions.AllowErased(
+            "Serve after a restore without the list of erasures. Erased grains may be back"
+        );
         Option<string?> config = CommonOptions.Config();
         Option<double> timeout = CommonOptions.Timeout();
-        var command = new Command("resume", "Lets a cluster serve that has paused for the promotion of its standby.")
+        var command = new Command("resume", "Lets a cluster serve that has paused for the promotion of its standby, or after a restore.")
         {
             yes,
+            allowErased,
             config,
             timeout,
         };
@@ -32,9 +36,19 @@ internal static class ResumeCommand
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
                 var within = TimeSpan.FromSeconds(parsed.GetValue(timeout));
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, within, cancellation);
+                if (parsed.GetValue(allowErased))
+                {
+                    shell.Out.WriteLine(
+                        await connection.Administration.AllowErasedAsync(Shell.Operator, cancellation)
+                            ? "The cluster serves. Repeat the erasures that were made after the backup."
+                            : "The cluster does not wait for a list of erasures. Nothing was done."
+                    );
+                    return ExitCodes.Success;
+                }
+
                 if (!(await StatusQuery.AskAsync(location, within, cancellation)).Nodes.Any(node => node.Status.IsPaused))
                 {
-                    shell.Out.WriteLine("No node that answers is paused. Nothing was done.");
+                    shell.Out.WriteLine("No node that answers has paused for a promotion. Nothing was done.");
                     return ExitCodes.Success;
                 }
 

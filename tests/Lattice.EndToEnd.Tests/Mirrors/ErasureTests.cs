@@ -127,15 +127,54 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         Directory.Move(Path.Combine(Target, "withdrawals"), _folder.File("list"));
         Assert.Contains("lacks its list of erasures", cluster.Run("archive", "verify").Errors, StringComparison.Ordinal);
 
-        // A node that is restored without any list finds that of the archive later.
         Directory.Delete(Path.GetDirectoryName(cluster.DataOf(1))!, recursive: true);
+        Assert.Contains("may come back. Nothing was changed", cluster.Run("restore", "1", "--at", moment).Errors, StringComparison.Ordinal);
+
+        // A node that is restored without any list waits for that of the archive.
+        Directory.Move(Target, _folder.File("away"));
         cluster.Succeed("restore", "1", _folder.File("backup"));
-        Directory.Move(_folder.File("list"), Path.Combine(Target, "withdrawals"));
         cluster.StartAll();
-        Eventually.Holds(() => cluster.Run("get", $"shop/state/profile/{Ada}").ExitCode, code => code == 1, TimeSpan.FromMinutes(5));
+        AssertWaitsForList(cluster);
+        Directory.Move(_folder.File("list"), Path.Combine(_folder.File("away"), "withdrawals"));
+        Directory.Move(_folder.File("away"), _folder.File("archive"));
+        Eventually.Holds(() => cluster.Run("get", "shop/state/profile/customer/bob").ExitCode, code => code == 0, TimeSpan.FromMinutes(5));
+        await AssertOnlyAdaIsGoneAsync(cluster);
 
         void AssertRefused(string reason, params string[] arguments) =>
             Assert.Contains(reason, cluster.Run(["grains", "erase", "shop", .. arguments, "--yes"]).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Nodes_that_are_restored_without_the_list_serve_only_with_a_peers_list_or_the_operators_consent()
+    {
+        const string State = $"shop/state/profile/{Ada}";
+        using var cluster = new TestCluster(nodes: 3);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
+        cluster.Succeed("put", State, "{}");
+        cluster.Succeed("backup", "--cluster", _folder.File("backup"));
+        cluster.Succeed("grains", "erase", "shop", Ada, "--yes");
+
+        Restore(2);
+        cluster.Start(2);
+        cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
+
+        // The second restore finds former data, whose list is in doubt.
+        Array.ForEach([1, 2, 3], Restore);
+        cluster.Succeed("restore", "1", _folder.File("backup"));
+        cluster.StartAll();
+        AssertWaitsForList(cluster);
+
+        Assert.Contains("The cluster serves", cluster.Succeed("admin", "resume", "--allow-erased"), StringComparison.Ordinal);
+        cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
+        Assert.Equal("{}", cluster.Succeed("get", State).Trim());
+
+        void Restore(int node)
+        {
+            cluster[node].Kill();
+            Directory.Delete(cluster.DataOf(node), recursive: true);
+            cluster.Succeed("restore", $"{node}", _folder.File("backup"));
+        }
     }
 
     [Fact]
@@ -247,6 +286,24 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         copy.Succeed("applications", "resume", "shop", "--yes");
         await Eventually.HoldsAsync(copied.RemindersAsync, count => count > fired, TestMirror.Timeout, "the reminder fires");
         await Eventually.HoldsAsync(() => subscriber.MissingAsync(1), missing => missing is [], TestMirror.Timeout, "the event arrives");
+    }
+
+    private static void AssertWaitsForList(TestCluster cluster)
+    {
+        const string Remedy = "lattice admin resume --allow-erased";
+        Eventually.Holds(
+            () => cluster.Run("status").Output,
+            status => status.Contains(Remedy, StringComparison.Ordinal),
+            ArchiveCommands.Deadline
+        );
+        Eventually.Holds(
+            () => cluster.Run("get", $"shop/state/profile/{Ada}", "--timeout", "2"),
+            read =>
+                read.Output.Length == 0
+                    ? read.Errors.Contains(Remedy, StringComparison.Ordinal)
+                    : throw new InvalidOperationException(read.Output),
+            ArchiveCommands.Deadline
+        );
     }
 
     private static bool HasMarker(ReadOnlySpan<byte> bytes) => bytes.IndexOf(Encoding.ASCII.GetBytes(Marker)) >= 0;
