@@ -153,7 +153,6 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
         cluster.Succeed("put", State, "{}");
         cluster.Succeed("backup", "--cluster", _folder.File("backup"));
-        cluster.Succeed("grains", "erase", "shop", Ada, "--yes");
 
         Restore(2);
         cluster.Start(2);
