@@ -87,13 +87,14 @@ internal sealed class OpenArchive : IDisposable
     public async Task<List<TimelineRange>> ListAllAsync() => _all ??= await TimelineRange.OfAllAsync(await Root.ListAsync(Warn));
 
     /// <exception cref="ArchiveException">The cluster has not written to this archive.</exception>
+    public async Task<ulong> FindClusterAsync(string? id) =>
+        (await ListAllAsync()).Find(range => $"{range.Timeline.Header.ClusterId:x16}" == id)?.Timeline.Header.ClusterId
+        ?? throw new ArchiveException($"{Address} is not the archive of the cluster that has written this backup. Nothing was changed.");
+
+    /// <inheritdoc cref="FindClusterAsync"/>
     public async Task<RestoreOptions> AddWithdrawalsAsync(RestoreOptions options, string? cluster)
     {
-        TimelineRange own = (await ListAllAsync()).Find(range => $"{range.Timeline.Header.ClusterId:x16}" == cluster)
-            ?? throw new ArchiveException(
-                $"{Address} is not the archive of the cluster that has written this backup. Nothing was changed."
-            );
-        (List<ArchivedWithdrawals> found, string? gap) = await ReadWithdrawalsAsync(own.Timeline.Header.ClusterId);
+        (List<ArchivedWithdrawals> found, string? gap) = await ReadWithdrawalsAsync(await FindClusterAsync(cluster));
         return found.Aggregate(options with { UnreadList = gap ?? options.UnreadList }, (all, listed) => all.With(listed));
     }
 

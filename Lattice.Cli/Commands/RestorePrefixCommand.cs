@@ -65,7 +65,9 @@ internal static class RestorePrefixCommand
                     }
 
                     var stored = new RestorableSource(() => backup.Read(wanted));
-                    await stored.LeaveOutErasedAsync(call.Client, archived: [], backup.Manifest.TakenAt, cancellation);
+                    ArchivedErasures later = await ReadLaterErasuresAsync(call, archive, backup.Manifest, cancellation);
+                    later.RequireCertain(backup.Read(wanted).Select(found => found.Key), Moment.Of(backup.Manifest.TakenAt));
+                    await stored.LeaveOutErasedAsync(call.Client, later.Listed, backup.Manifest.TakenAt, cancellation);
                     return await run.RestoreAsync(stored, backup.Manifest.Cluster, backup.Manifest.TakenAt, replay: null, cancellation);
                 }
 
@@ -80,8 +82,31 @@ internal static class RestorePrefixCommand
                 return await run.RestoreAsync(restorable, replay.Cluster, replay.Reached, replay, cancellation);
             }
         );
-        archive.RequireOneSource(command, file);
+        archive.RequireOneSource(command, file, allowsFromWithFile: true);
         return command;
+    }
+
+    /// <summary>The running cluster only knows its own erasures. Those of another cluster are in that one's archive.</summary>
+    private static async Task<ArchivedErasures> ReadLaterErasuresAsync(
+        DataInvocation call,
+        ArchiveArguments archive,
+        BackupManifest backup,
+        CancellationToken cancellation
+    )
+    {
+        if (call.Parsed.GetValue(archive.From) is not null)
+        {
+            using OpenArchive source = archive.Open(call.Shell, call.Parsed, settings: null, scratch: null, cancellation);
+            await source.FindClusterAsync(backup.ClusterId);
+            return await source.ReadErasuresAsync();
+        }
+
+        const string Unknown = "The backup is of another cluster, whose archive lists its later erasures. Give it with --from.";
+        bool isOwn = backup.ClusterId == $"{(await call.Client.GetTopologyAsync(cancellation)).ClusterId:x16}";
+        return new ArchivedErasures(
+            [],
+            isOwn || call.Parsed.GetValue(archive.AllowErased) ? null : new ErasureGap(Unknown, ulong.MaxValue)
+        );
     }
 
     private static void RequireWholeTransactions(BackupManifest backup)

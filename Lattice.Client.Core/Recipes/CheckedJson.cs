@@ -36,8 +36,9 @@ internal sealed class CheckedJson<T>(JsonTypeInfo<T> stored, JsonTypeInfo<T> com
         if (FindDifference(written, returned, writtenAgain) is { } path)
         {
             throw new NotSupportedException(
-                $"Nothing was written, because {typeof(T).Name}{path} would be read with another value. A member needs a setter, "
-                    + "a subclass a name in its [JsonDerivedType], and a type such as a stack or BigInteger a JsonConverter."
+                $"Nothing was written, because {typeof(T).Name}{path} would be read with another value. A member needs a setter, or "
+                    + "[JsonInclude] on its field and [JsonIgnore] on its property. A subclass needs a name in its [JsonDerivedType], "
+                    + "and a type such as a stack or BigInteger a JsonConverter."
             );
         }
     }

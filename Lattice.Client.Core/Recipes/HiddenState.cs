@@ -78,7 +78,8 @@ internal sealed class HiddenState
             FieldInfo field => $"{field.DeclaringType!.Name}.{PropertyOf(field)?.Name ?? field.Name} is not public, and would be lost. "
                 + "Store it with [JsonInclude], or leave it out with [JsonIgnore].",
             PropertyInfo => "a set or dictionary would be read without its comparer. Use the default one, or create the collection in a "
-                + "property with [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)].",
+                + "property of a class without constructor parameters, with "
+                + "[JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)].",
             _ => "a StringBuilder would be read without its text. Store a string.",
         };
 

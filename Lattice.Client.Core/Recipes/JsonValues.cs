@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -17,6 +18,7 @@ internal static class JsonValues
     private const string CopesWithTrimming = "A member whose field was trimmed is not set, and the write then checks what comes back.";
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, Tuple<JsonSerializerOptions, JsonSerializerOptions>> Derived = [];
+    private static readonly ConcurrentDictionary<Type, PropertyInfo?> OwnProperties = [];
 
     public static JsonSerializerOptions ByReflection
     {
@@ -103,13 +105,20 @@ internal static class JsonValues
             type.OnSerializing += value => RequireDeclaredType(value, declared);
         }
 
-        if (type.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && FindOwnProperty(declared) is { } lost)
+        if (type.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !declared.IsArray)
         {
-            type.OnSerializing += _ =>
-                throw new NotSupportedException(
-                    $"Nothing was written. Only the items of a {declared.Name} would be stored, without {lost.Name}. "
-                        + "Make the collection a member of a class."
-                );
+            type.OnSerializing += RequireOnlyItems;
+        }
+    }
+
+    private static void RequireOnlyItems(object collection)
+    {
+        if (OwnProperties.GetOrAdd(collection.GetType(), FindOwnProperty) is { } lost)
+        {
+            throw new NotSupportedException(
+                $"Nothing was written. Only the items of a {collection.GetType().Name} would be stored, without {lost.Name}. "
+                    + "Make the collection a member of a class."
+            );
         }
     }
 

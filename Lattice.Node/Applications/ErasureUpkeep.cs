@@ -27,7 +27,8 @@ internal sealed partial class ErasureUpkeep(
     ILogger<ErasureUpkeep> logger
 ) : PeriodicService(Interval, background, logger), IErasureGate
 {
-    private const string Removing = "The node first removes the erased grains that a recovery may have brought back. Nothing was done.";
+    private const string Removing =
+        "The node first checks that no recovery has brought erased grains back, which needs a majority. Nothing was done.";
 
     // A search reads all keys of an application's grains.
     private const int PausePerDuration = 10;

@@ -33,6 +33,9 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
     /// <summary>The withdrawals in the archives; null if none has a list of them.</summary>
     public WithdrawalList? Archived { get; init; }
 
+    /// <summary>The ids of the clusters whose erasures are all in <see cref="Archived"/>.</summary>
+    public string[] ListedClusters { get; private init; } = [];
+
     /// <summary>Why the archive that the operator has named lacks erasures; null if it has all.</summary>
     public string? UnreadList { get; init; }
 
@@ -50,7 +53,13 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
 
     /// <summary>Adds the withdrawals of an archive.</summary>
     public RestoreOptions With(ArchivedWithdrawals? found) =>
-        found?.List is { } list ? this with { Archived = Archived?.Union(list) ?? list } : this;
+        found?.List is { } list
+            ? this with
+            {
+                Archived = Archived?.Union(list) ?? list,
+                ListedClusters = found.IsComplete ? [.. ListedClusters, $"{found.Cluster:x16}"] : ListedClusters,
+            }
+            : this;
 }
 
 /// <summary>A node after a restore.</summary>
@@ -306,17 +315,25 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         using SnapshotFileReader reader = SnapshotFile.Open(disk, snapshot);
         var tokens = new RestoredTokens(ReadSystemRecord(reader, SystemValue.TokensKey), options.FileTokens, carried, now);
         List<string> notices = [];
-        bool hasOwnList = _checks.HasDataOf(manifest) && ofNode?.Doubts.Contains(manifest.ClusterId) != true;
+        bool areLaterOnesListed = ClusterLevel.Of(ReadSystemRecord(reader, ClusterLevel.Key)) >= FeatureLevels.Withdrawals;
+
+        // The data of version 0.6.0 has no list, and no erasures.
+        bool hasOwnList = _checks.HasDataOf(manifest) && (ofNode is null ? !areLaterOnesListed : !ofNode.HasDoubt);
         var erasures = new RestoredErasures(options, hasArchive: settings.Archive.Target.Length > 0, notices);
-        Withdrawal coverage = erasures.Check(reader, manifest, carried, hasOwnList);
-        WithdrawalFile.Write(disk, _staging.Prepared, tokens.Withdrawals.WithoutCoverage().With([coverage]));
+        WithdrawalList restored = erasures.MustWait(reader, manifest, carried, hasOwnList)
+            ? tokens.Withdrawals.WithDoubt(settings.Node, now)
+            : tokens.Withdrawals.Union(ListDoubts.EndOf(carried));
+        if (restored.Count > 0 || (hasOwnList && ofNode is not null))
+        {
+            WithdrawalFile.Write(disk, _staging.Prepared, restored);
+        }
+
         if (settings.Security.TokensFile.Length == 0)
         {
             return notices;
         }
 
         notices.AddRange(tokens.DescribeMissingSecrets());
-        bool areLaterOnesListed = ClusterLevel.Of(ReadSystemRecord(reader, ClusterLevel.Key)) >= FeatureLevels.Withdrawals;
         bool areAllKnown =
             areLaterOnesListed && ofNode is not null && _checks.HasDataOf(manifest) && !(carried.ForgottenUntil >= manifest.TakenAt);
         if (!areAllKnown && tokens.DescribeValid(manifest.TakenAt, areLaterOnesListed && options.Archived is not null) is { } valid)

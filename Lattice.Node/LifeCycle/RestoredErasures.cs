@@ -12,18 +12,18 @@ internal sealed class RestoredErasures(RestoreOptions options, bool hasArchive, 
 {
     private const string NoList = "The backup does not list later erasures. The cluster's archive does, if you give it with --from.";
 
-    /// <summary>Returns the entry of <see cref="ListCoverage"/> for the restored list.</summary>
+    /// <summary>Returns whether the node has to wait for the list.</summary>
     /// <param name="carried">All withdrawals at hand.</param>
     /// <param name="hasOwnList">Whether they include the complete list of the node's former data.</param>
     /// <exception cref="RestoreException">The operator has not accepted the risk.</exception>
-    public Withdrawal Check(SnapshotFileReader snapshot, BackupManifest backup, WithdrawalList carried, bool hasOwnList)
+    public bool MustWait(SnapshotFileReader snapshot, BackupManifest backup, WithdrawalList carried, bool hasOwnList)
     {
-        bool hasList = hasOwnList || options.Archived?.IsCompleteFor(backup.ClusterId) == true;
+        bool hasList = hasOwnList || options.ListedClusters.Contains(backup.ClusterId, StringComparer.Ordinal);
         string? lasting = options.UnreadList ?? DescribeForgotten(carried, backup.TakenAt);
         string? reason = lasting ?? (hasList ? null : NoList);
         if (reason is null || !HasGrains(snapshot))
         {
-            return ListCoverage.Complete(backup.ClusterId);
+            return false;
         }
 
         string risk = $"{reason} So erased grains may come back.";
@@ -38,18 +38,18 @@ internal sealed class RestoredErasures(RestoreOptions options, bool hasArchive, 
         }
         else if (options.Confirm is { } confirm && !hasArchive)
         {
-            confirm($"{risk} Erase them again, unless another node has kept its data.");
+            confirm($"{risk} Erase them again, unless the other nodes still serve.");
         }
         else
         {
             notices.Add(
-                $"{reason} So the node answers no client until it reaches the archive, or a node that has kept its data. "
-                    + "If there is none, start the nodes, run 'lattice admin resume --allow-erased', and repeat the erasures."
+                $"{reason} If you restore the whole cluster, it answers no client until it reaches its archive. "
+                    + "Without one, start the nodes, run 'lattice admin resume --allow-erased', and repeat the erasures."
             );
-            return ListCoverage.Doubted(backup.ClusterId);
+            return true;
         }
 
-        return ListCoverage.Complete(backup.ClusterId);
+        return false;
     }
 
     private static string? DescribeForgotten(WithdrawalList list, DateTimeOffset takenAt) =>

@@ -144,6 +144,8 @@ internal sealed class MajorityRecovery(
                 + $"valid again until one of them returns. Repeat such a change after the election. {TokenNames.AlsoOfEtcd}";
         }
 
+        yield return "If only the missing nodes know that a grain was erased, it comes back. Erase it again.";
+
         if (self.Archive is not null)
         {
             yield return "The archive may have writes that these nodes lack. 'lattice archive list' shows how far it reaches, and "

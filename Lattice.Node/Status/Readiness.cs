@@ -4,6 +4,7 @@ using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Grains.Requests;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Status;
@@ -18,6 +19,8 @@ public sealed class Readiness(ReplicaHost host, TimeProvider time)
     // A rebuild begins another incarnation, which has to catch up again.
     private ulong _caughtUpIncarnation;
 
+    internal NodeWithdrawals? Withdrawals { get; init; }
+
     /// <summary>Returns why the node is not ready; null if it is.</summary>
     public async Task<string?> FindObstacleAsync()
     {
@@ -30,6 +33,11 @@ public sealed class Readiness(ReplicaHost host, TimeProvider time)
         if (host.IsPaused)
         {
             return "The cluster has paused for the promotion of its standby.";
+        }
+
+        if (Withdrawals is { IsDoubted: true })
+        {
+            return NodeWithdrawals.Doubt;
         }
 
         if (status.LogStall > TimeSpan.Zero)

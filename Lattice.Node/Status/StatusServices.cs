@@ -1,3 +1,5 @@
+using Lattice.Core.Hosting;
+using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Status;
@@ -10,7 +12,13 @@ internal static class StatusServices
             .AddSingleton<OtherHistories>()
             .AddHostedService(static provided => provided.GetRequiredService<OtherHistories>())
             .AddSingleton<NodeProblems>()
-            .AddSingleton<Readiness>()
+            .AddSingleton(static provided => new Readiness(
+                provided.GetRequiredService<ReplicaHost>(),
+                provided.GetRequiredService<TimeProvider>()
+            )
+            {
+                Withdrawals = provided.GetRequiredService<NodeWithdrawals>(),
+            })
             .AddSingleton<NodeDescription>()
             .AddSingleton<NodeStatusSource>()
             .AddSingleton<StatusCollector>();

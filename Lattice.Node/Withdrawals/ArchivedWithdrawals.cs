@@ -8,13 +8,16 @@ namespace Lattice.Node.Withdrawals;
 /// <param name="List">The union of the readable ones; null if there is none.</param>
 public sealed record ArchivedWithdrawals(ulong Cluster, IReadOnlyList<long> Numbers, WithdrawalList? List)
 {
+    /// <summary>Whether an object was written by a node without a doubt.</summary>
+    public bool IsComplete { get; private init; }
+
     /// <summary>Why erasures of the cluster may be missing; null if the list has all.</summary>
     public string? Problem =>
         this switch
         {
             { Numbers: [] } => "The archive lacks its list of erasures, in the folder 'withdrawals'. Version 0.6.0 has written none.",
             { List: null } => "The archive's list of erasures cannot be read. The key file may lack its key.",
-            _ when !List.IsCompleteFor(ListCoverage.IdOf(Cluster)) => "The archive's cluster was restored without its list of erasures.",
+            { IsComplete: false } => "The archive's cluster was restored without its list of erasures.",
             _ => null,
         };
 
@@ -23,6 +26,9 @@ public sealed record ArchivedWithdrawals(ulong Cluster, IReadOnlyList<long> Numb
     {
         (long[] numbers, List<WithdrawalList> lists) = await root.WithdrawalsOf(cluster)
             .ReadAsync(json => WithdrawalList.Decode(json.Span));
-        return new ArchivedWithdrawals(cluster, numbers, lists.Count == 0 ? null : lists.Aggregate((one, other) => one.Union(other)));
+        return new ArchivedWithdrawals(cluster, numbers, lists.Count == 0 ? null : lists.Aggregate((one, other) => one.Union(other)))
+        {
+            IsComplete = lists.Exists(list => !list.HasDoubt),
+        };
     }
 }

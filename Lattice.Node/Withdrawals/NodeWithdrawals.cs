@@ -1,3 +1,4 @@
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Microsoft.Extensions.Logging;
@@ -9,7 +10,7 @@ internal sealed partial class NodeWithdrawals
 {
     public const string Doubt =
         "The cluster answers no client, because it was restored without the list of the grains that were erased after the backup. "
-        + "It serves once it reaches its archive, or a node that has kept its data. If there is none, run "
+        + "It serves once it reaches its archive. If it has none, run "
         + "'lattice admin resume --allow-erased', and repeat those erasures.";
 
     private readonly NodeInfo _node;
@@ -24,6 +25,7 @@ internal sealed partial class NodeWithdrawals
     private volatile int _lessons;
     private WithdrawalList? _saved;
     private bool _hasSaveFailed;
+    private ulong? _historyAtDoubt;
 
     public NodeWithdrawals(NodeInfo node, ReplicaHost host, IEnumerable<IWithdrawalSource> sources, ILogger<NodeWithdrawals> logger)
     {
@@ -32,8 +34,20 @@ internal sealed partial class NodeWithdrawals
         _current = _saved ?? WithdrawalList.None;
     }
 
-    /// <summary>Whether the data was restored without the list of later erasures, and no node or archive has given it since.</summary>
-    public bool IsDoubted => IsInDoubt(_current);
+    /// <summary>Whether erased grains may be back, because a node that was restored without the list may have begun this history.</summary>
+    public bool IsDoubted => _current.HasDoubt && !HasKeptHistory;
+
+    /// <summary>Whether the doubt is that of another node, and no recovery has happened since this node has learned of it.</summary>
+    public bool HasKeptHistory
+    {
+        get
+        {
+            lock (_change)
+            {
+                return _historyAtDoubt is { } history && History.Match(history, _host.HistoryId);
+            }
+        }
+    }
 
     public bool HasTokens => _sources.Length > 0;
 
@@ -48,22 +62,31 @@ internal sealed partial class NodeWithdrawals
     {
         lock (_change)
         {
-            WithdrawalList list = _current.With(_sources.SelectMany(source => source.FindNew()));
-            bool isComplete = _host.Catalog.IsBootstrapped && !IsInDoubt(list);
-            return _current = isComplete ? list.With([ListCoverage.Complete(ListCoverage.IdOf(_host.Catalog.ClusterId))]) : list;
+            return _current = _current.With(_sources.SelectMany(source => source.FindNew()));
         }
     }
 
     /// <summary>Takes the list as complete.</summary>
-    public void EndDoubt() => Learn(WithdrawalList.None.With(_current.Doubts.Select(ListCoverage.Complete)));
+    public void EndDoubt() => Learn(ListDoubts.EndOf(_current));
 
-    /// <summary>Adds the list of a peer or an archive, and returns all.</summary>
+    /// <summary>Adds the list of an archive, and returns all. One that was written without a doubt ends those of this node.</summary>
+    public WithdrawalList Learn(ArchivedWithdrawals archived)
+    {
+        WithdrawalList list = Learn(archived.List ?? WithdrawalList.None);
+        return archived.IsComplete ? Learn(ListDoubts.EndOf(list)) : list;
+    }
+
+    /// <summary>Adds the list of a peer, and returns all.</summary>
     public WithdrawalList Learn(WithdrawalList other)
     {
         lock (_change)
         {
             WithdrawalList known = Renew();
             _current = known.Union(other);
+            _historyAtDoubt =
+                !_current.HasDoubt ? null
+                : known.HasDoubt ? _historyAtDoubt
+                : _host.HistoryId;
             _lessons += _current == known ? 0 : 1;
             return _current;
         }
@@ -94,10 +117,6 @@ internal sealed partial class NodeWithdrawals
             }
         }
     }
-
-    private bool IsInDoubt(WithdrawalList list) =>
-        list.Doubts is [_, ..] clusters
-        && (_host.Catalog is not { IsBootstrapped: true } catalog || clusters.Contains(ListCoverage.IdOf(catalog.ClusterId)));
 
     private WithdrawalList? TryRead()
     {

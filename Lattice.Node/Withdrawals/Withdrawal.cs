@@ -4,7 +4,7 @@ namespace Lattice.Node.Withdrawals;
 
 /// <summary>Something that an operator has taken back, and that no recovery may bring back. It is named by a hash.</summary>
 /// <param name="Kind">A text, so that a node passes on the kinds of later versions.</param>
-/// <param name="Hash">SHA-256 in lower-case hexadecimal digits. In <see cref="ListCoverage"/>, the id of a cluster.</param>
+/// <param name="Hash">SHA-256 in lower-case hexadecimal digits. In <see cref="ListDoubts"/>, the name of a restore.</param>
 /// <param name="At">When it takes effect.</param>
 internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
 {

@@ -5,6 +5,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Threading;
+using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Streams;
@@ -111,6 +112,12 @@ internal sealed partial class WithdrawalExchange(
     /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        if (own.HasKeptHistory && await HasMajorityAsync() && own.HasKeptHistory)
+        {
+            // The restored node only joins this cluster, which has all its erasures.
+            own.EndDoubt();
+        }
+
         own.Save();
         if (_askedWithLessons != own.Lessons || HasPassed(_askedAt, RetryInterval))
         {
@@ -125,6 +132,17 @@ internal sealed partial class WithdrawalExchange(
             _sourceReadAt = time.GetTimestamp();
             await ReadAsync(source).WaitAsync(stopping);
         }
+    }
+
+    private async Task<bool> HasMajorityAsync()
+    {
+        if (host.LeaderOf(SystemCatalog.Group) == 0 || host.History.IsChanging)
+        {
+            return false;
+        }
+
+        Task<Outcome> read = host.QueryAsync(SystemCatalog.Group, QueryBatch.EncodeGets([]), linearizable: true);
+        return await read.WaitAtMostAsync(Interval, time) && (await read).Kind == OutcomeKind.Done;
     }
 
     private async Task SaveAsync() => await Task.Run(own.Save).WaitAtMostAsync(SaveTimeout, time, CancellationToken.None);
@@ -169,9 +187,7 @@ internal sealed partial class WithdrawalExchange(
     }
 
     private Task ReadAsync(ArchivePolicy? archive) =>
-        UseAsync(archive, async root =>
-            own.Learn((await ArchivedWithdrawals.ReadAsync(root, host.Catalog.ClusterId)).List ?? WithdrawalList.None)
-        );
+        UseAsync(archive, async root => own.Learn(await ArchivedWithdrawals.ReadAsync(root, host.Catalog.ClusterId)));
 
     /// <summary>Waits for an archive only briefly, and never throws.</summary>
     private async Task UseAsync(ArchivePolicy? archive, Func<ArchiveRoot, Task> use)

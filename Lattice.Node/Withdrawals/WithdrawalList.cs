@@ -14,8 +14,11 @@ public sealed class WithdrawalList
 
     private readonly Dictionary<(string Kind, string Hash, ulong History), Withdrawal> _entries;
 
-    private WithdrawalList(Dictionary<(string Kind, string Hash, ulong History), Withdrawal> entries, DateTimeOffset? forgottenUntil) =>
+    private WithdrawalList(Dictionary<(string Kind, string Hash, ulong History), Withdrawal> entries, DateTimeOffset? forgottenUntil)
+    {
         (_entries, ForgottenUntil) = (entries, forgottenUntil);
+        HasDoubt = ListDoubts.FindOpen(this).Any();
+    }
 
     public static WithdrawalList None { get; } = new([], forgottenUntil: null);
 
@@ -28,8 +31,8 @@ public sealed class WithdrawalList
 
     internal Withdrawal[] Erasures => field ??= [.. Entries.Where(entry => entry is { Kind: Withdrawal.Erased, Service: not null })];
 
-    /// <inheritdoc cref="ListCoverage.FindDoubts"/>
-    internal string[] Doubts => field ??= ListCoverage.FindDoubts(this);
+    /// <summary>Whether a node was restored without the list, so that it may lack erasures.</summary>
+    internal bool HasDoubt { get; }
 
     private ILookup<string, Withdrawal> ByOrigin => field ??= Entries.ToLookup(entry => OriginOf(entry.Hash), StringComparer.Ordinal);
 
@@ -58,8 +61,6 @@ public sealed class WithdrawalList
 
     /// <summary>Returns the same object if the entries add nothing.</summary>
     internal WithdrawalList With(IEnumerable<Withdrawal> entries) => With(entries, forgottenUntil: null);
-
-    internal WithdrawalList Where(Func<Withdrawal, bool> isKept) => None.With(Entries.Where(isKept), ForgottenUntil);
 
     internal Withdrawal? Find(string kind, string hash) => _entries.GetValueOrDefault((kind, hash, 0UL));
 

@@ -58,7 +58,7 @@ internal sealed class WithdrawalPublisher(NodeWithdrawals own, ArchiveRoot root,
     {
         _last = null;
         ArchivedWithdrawals found = await ArchivedWithdrawals.ReadAsync(root, cluster);
-        var next = new Publication(own.Learn(found.List ?? WithdrawalList.None), found.Numbers.DefaultIfEmpty().Max() + 1, _objects.KeyId);
+        var next = new Publication(own.Learn(found), found.Numbers.DefaultIfEmpty().Max() + 1, _objects.KeyId);
         await _objects.CreateAsync(next.Number, next.List.Encode());
         (_last, _checkedAt) = (next, time.GetTimestamp());
         await _objects.DeleteAsync(found.Numbers);

@@ -130,6 +130,7 @@ public sealed partial class TypedValuesTests
         await AssertRefusedAsync(new HashSet<string>(StringComparer.OrdinalIgnoreCase), "its comparer", Json.Default.HashSetString);
         await AssertRefusedAsync<Timed[]>([new(new Stack<int>([1, 2]))], "[0].Steps[0] would be read", Json.Default.TimedArray);
         await AssertRefusedAsync(new Page { Total = 9 }, "without Total", Json.Default.Page);
+        await AssertRefusedAsync<List<int>>(new Page { Total = 9 }, "without Total", Json.Default.ListInt32);
 
         Assert.Empty(await _client.ScanAsync().ToArrayAsync());
 

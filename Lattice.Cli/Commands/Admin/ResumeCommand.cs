@@ -40,7 +40,7 @@ internal static class ResumeCommand
                 {
                     shell.Out.WriteLine(
                         await connection.Administration.AllowErasedAsync(Shell.Operator, cancellation)
-                            ? "The cluster serves. Repeat the erasures that were made after the backup."
+                            ? "The cluster no longer waits for the list. Repeat the erasures that were made after the backup."
                             : "The cluster does not wait for a list of erasures. Nothing was done."
                     );
                     return ExitCodes.Success;
@@ -48,7 +48,9 @@ internal static class ResumeCommand
 
                 if (!(await StatusQuery.AskAsync(location, within, cancellation)).Nodes.Any(node => node.Status.IsPaused))
                 {
-                    shell.Out.WriteLine("No node that answers has paused for a promotion. Nothing was done.");
+                    shell.Out.WriteLine(
+                        "No node that answers has paused for a promotion. Nothing was done. After a restore, add --allow-erased."
+                    );
                     return ExitCodes.Success;
                 }
 

@@ -102,6 +102,16 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         );
         await AssertOnlyAdaIsGoneAsync(cluster);
 
+        using (var other = new TestCluster(nodes: 1))
+        {
+            other.StartAll();
+            other.WaitUntilHealthy(ArchiveCommands.Deadline);
+            string[] prefix = ["restore", "prefix", "shop/", _folder.File("backup"), "--yes", "--force", "--key-file", key];
+            Assert.Contains("may come back", other.Run(prefix).Errors, StringComparison.Ordinal);
+            other.Succeed([.. prefix, "--from", Target]);
+            await AssertOnlyAdaIsGoneAsync(other);
+        }
+
         using var copy = new TestCluster(nodes: 1);
         copy.Succeed("restore", "1", "--copy", "--from", Target, "--key-file", key, "--at", moment);
         copy.StartAll();
@@ -145,7 +155,7 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
     }
 
     [Fact]
-    public void Nodes_that_are_restored_without_the_list_serve_only_with_a_peers_list_or_the_operators_consent()
+    public void Nodes_that_are_restored_without_the_list_join_a_serving_cluster_and_begin_one_only_with_consent()
     {
         const string State = $"shop/state/profile/{Ada}";
         using var cluster = new TestCluster(nodes: 3);
@@ -158,15 +168,20 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         cluster.Start(2);
         cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
 
-        // The second restore finds former data, whose list is in doubt.
-        Array.ForEach([1, 2, 3], Restore);
+        // Node 3 may have missed an erasure. The second restore of node 1 finds former data, whose list is in doubt.
+        cluster[3].Kill();
+        Array.ForEach([1, 2], Restore);
         cluster.Succeed("restore", "1", _folder.File("backup"));
         cluster.StartAll();
         AssertWaitsForList(cluster);
 
-        Assert.Contains("The cluster serves", cluster.Succeed("admin", "resume", "--allow-erased"), StringComparison.Ordinal);
+        Assert.Contains("no longer waits", cluster.Succeed("admin", "resume", "--allow-erased"), StringComparison.Ordinal);
         cluster.WaitUntilHealthy(ArchiveCommands.Deadline);
         Assert.Equal("{}", cluster.Succeed("get", State).Trim());
+
+        cluster[1].Kill();
+        File.Delete(Path.Combine(cluster.DataOf(1), "withdrawals"));
+        Assert.Contains("--allow-erased", cluster.Run("restore", "1", _folder.File("backup")).Errors, StringComparison.Ordinal);
 
         void Restore(int node)
         {
