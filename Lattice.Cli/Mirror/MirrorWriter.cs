@@ -37,6 +37,9 @@ internal sealed class MirrorWriter(
     private MirrorStatus _status = null!;
     private Verification? _verification;
 
+    // The tables may have been changed while no mirror ran.
+    private bool _hasVerified;
+
     private RowWriter Rows => new(source, _schema, cancellation);
 
     /// <summary>Runs until the status meets a condition, and returns that status.</summary>
@@ -152,8 +155,10 @@ internal sealed class MirrorWriter(
     private Verification? FindDueVerification()
     {
         DateTime last = _verification?.Began ?? _status.VerifiedAt ?? DateTime.MinValue;
-        if (_status.RequestedAt > last || (_verification is null && (_status.Now - last).Duration() > VerificationInterval))
+        bool isDue = !_hasVerified || (_status.Now - last).Duration() > VerificationInterval;
+        if (_status.RequestedAt > last || (_verification is null && isDue))
         {
+            _hasVerified = true;
             _verification = new Verification(new ChunkScan(client, source, RecordsPerVerificationStep), _status.Now);
         }
 

@@ -37,7 +37,7 @@ internal sealed class HiddenState
         else if (type.Kind == JsonTypeInfoKind.Object && Array.FindAll(FieldsOf(type.Type), IsHidden) is [_, ..] hidden)
         {
             // After the getters, which may fill a cache.
-            type.OnSerialized += value => _collecting?.AddFields(value, hidden, depth: 0);
+            type.OnSerialized += value => _collecting?.AddFields(value, hidden, within: null, depth: 0);
         }
         else if (type.Kind is JsonTypeInfoKind.Dictionary or JsonTypeInfoKind.Enumerable && !type.Type.IsArray)
         {
@@ -104,9 +104,17 @@ internal sealed class HiddenState
             backing.Name == $"<{property.Name}>k__BackingField"
         );
 
+    /// <summary>Returns the property with the comparer, or with the collection that a read-only one wraps.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = CopesWithTrimming)]
     private static PropertyInfo? FindComparer(Type collection) =>
-        Array.Find(collection.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer");
+        Array.Find(collection.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer")
+        ?? Array.Find(collection.GetProperties(JsonValues.OwnFields), property =>
+            property.Name is "Dictionary" or "Set" && IsOfFramework(collection)
+        );
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = CopesWithTrimming)]
+    private static bool WrapsFunction(Type comparer) =>
+        Array.Exists(comparer.GetFields(JsonValues.OwnFields), static field => field.FieldType.IsAssignableTo(typeof(Delegate)));
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = CopesWithTrimming)]
     private static object? CountOf(object collection) =>
@@ -119,24 +127,27 @@ internal sealed class HiddenState
         PropertyInfo? property = Comparers.GetOrAdd(collection.GetType(), FindComparer);
         switch (property?.GetValue(collection))
         {
+            case IEnumerable wrapped:
+                AddComparer(wrapped);
+                break;
             case StringComparer text when text != StringComparer.Ordinal || property.PropertyType == typeof(IComparer<string>):
                 Add(property, text);
                 break;
-            case { } own when !IsOfFramework(own.GetType()):
+            case { } own and not StringComparer when !IsOfFramework(own.GetType()) || WrapsFunction(own.GetType()):
                 Add(property, own.GetType());
                 break;
         }
     }
 
-    private void AddFields(object owner, FieldInfo[] fields, int depth)
+    private void AddFields(object owner, FieldInfo[] fields, FieldInfo? within, int depth)
     {
         foreach (FieldInfo field in fields)
         {
             object? value = field.GetValue(owner);
-            Add(field, Summarize(value));
+            Add(within ?? field, (field, Summarize(value)));
             if (value is not null && depth < MaxDepth && FieldsOf(value.GetType()) is [_, ..] inner && IsFirstVisit(value))
             {
-                AddFields(value, inner, depth + 1);
+                AddFields(value, inner, within ?? field, depth + 1);
             }
         }
 

@@ -68,6 +68,7 @@ internal static class JsonValues
             {
                 IncludeFields = true,
                 TypeInfoResolver = complete.WithAddedModifier(modifier),
+                Converters = { new WholeText() },
             };
             options.MakeReadOnly();
             return options;

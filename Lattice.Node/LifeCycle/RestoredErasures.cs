@@ -10,7 +10,7 @@ namespace Lattice.Node.LifeCycle;
 /// <param name="notices">Gets what the operator has to know.</param>
 internal sealed class RestoredErasures(RestoreOptions options, bool hasArchive, List<string> notices)
 {
-    private const string NoList = "The backup does not list later erasures. The cluster's archive does, if you give it with --from.";
+    private const string NoList = "The backup does not list later erasures. If the cluster had an archive, give it with --from.";
 
     /// <summary>Returns whether the node has to wait for the list.</summary>
     /// <param name="carried">All withdrawals at hand.</param>

@@ -8,6 +8,7 @@ using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Status;
 
@@ -20,6 +21,7 @@ internal sealed class NodeStatusSource(
     ArchiveState archive,
     VerifierReports verifiers,
     INodeCredentials credentials,
+    NodeWithdrawals withdrawals,
     PeerDirectory peers,
     TimeProvider time
 )
@@ -56,6 +58,7 @@ internal sealed class NodeStatusSource(
             SecurityWarnings = credentials.Warnings.ToArray(),
             MembershipFailure = peers.Database?.Failure ?? "",
             IsPaused = host.IsPaused,
+            WaitsForErasures = withdrawals.IsDoubted,
             Problems = problems.Find(status).ToArray(),
             UncheckedGroups = scrub.UncheckedGroups.ToArray(),
             ScrubbedBytes = scrub.Bytes,

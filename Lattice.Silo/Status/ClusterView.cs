@@ -206,7 +206,7 @@ public sealed record ClusterView
             ClusterId = status.ClusterId,
             HistoryId = status.HistoryId,
             Health =
-                !serves || informed.Any(n => n.IsPaused) ? ClusterHealth.Unavailable
+                !serves || informed.Any(n => n.IsPaused) || informed.All(n => n.WaitsForErasures) ? ClusterHealth.Unavailable
                 : complete ? ClusterHealth.Healthy
                 : ClusterHealth.Degraded,
             HasMajority = serves,

@@ -125,11 +125,18 @@ public sealed partial class TypedValuesTests
         await AssertRefusedAsync(new ReadOnlyCollection<int>([1]), "could not be read again", Json.Default.ReadOnlyCollectionInt32);
         await AssertRefusedAsync(new Safe(pin: 7), "Safe._pin is not public", Json.Default.Safe);
         await AssertRefusedAsync(new Safe { Owner = "ada" }, "Safe.Owner is not public", Json.Default.Safe);
-        await AssertRefusedAsync(new Safe().Visit(), "Visitor.Visits is not public", Json.Default.Safe);
+        await AssertRefusedAsync(new Safe().Visit(), "Safe._guard is not public", Json.Default.Safe);
         await AssertRefusedAsync(new StringBuilder("text"), "without its text", Json.Default.StringBuilder);
         await AssertRefusedAsync(new HashSet<string>(StringComparer.OrdinalIgnoreCase), "its comparer", Json.Default.HashSetString);
         await AssertRefusedAsync<Timed[]>([new(new Stack<int>([1, 2]))], "[0].Steps[0] would be read", Json.Default.TimedArray);
         await AssertRefusedAsync(new Page { Total = 9 }, "without Total", Json.Default.Page);
+        await AssertRefusedAsync(new Note("cut \ud83d", Tag: null), "half a character", Json.Default.Note);
+        await AssertRefusedAsync(new SortedSet<int>(Comparer<int>.Create((a, b) => b - a)), "its comparer", Json.Default.SortedSetInt32);
+        await AssertRefusedAsync(
+            new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase).AsReadOnly(),
+            "its comparer",
+            Json.Default.IReadOnlyDictionaryStringInt32
+        );
         await AssertRefusedAsync<List<int>>(new Page { Total = 9 }, "without Total", Json.Default.ListInt32);
 
         Assert.Empty(await _client.ScanAsync().ToArrayAsync());
@@ -150,7 +157,7 @@ public sealed partial class TypedValuesTests
         var values = new LatticeValues<Labels>(_client, "labels/");
         var labels = new Labels
         {
-            Name = "ada",
+            Name = "ada 😀",
             Plain = new(StringComparer.Ordinal) { "a" },
         };
         labels.Counts["Tea"] = 1;
@@ -159,7 +166,7 @@ public sealed partial class TypedValuesTests
         await values.PutAsync("a", labels);
 
         Labels read = (await values.GetAsync("a"))!.Value;
-        Assert.Equal(("ada", 1, 2), (read.Name, read.Counts["TEA"], read.Use()));
+        Assert.Equal(("ada 😀", 1, 2), (read.Name, read.Counts["TEA"], read.Use()));
     }
 
     [Fact]
@@ -201,6 +208,9 @@ public sealed partial class TypedValuesTests
     [JsonSerializable(typeof(Stack<int>))]
     [JsonSerializable(typeof(Ledger))]
     [JsonSerializable(typeof(Safe))]
+    [JsonSerializable(typeof(List<int>))]
+    [JsonSerializable(typeof(SortedSet<int>))]
+    [JsonSerializable(typeof(IReadOnlyDictionary<string, int>))]
     [JsonSerializable(typeof(StringBuilder))]
     [JsonSerializable(typeof(HashSet<string>))]
     [JsonSerializable(typeof(Timed[]))]

@@ -171,6 +171,10 @@ public sealed record NodeStatus
     [Id(131)]
     public bool IsPaused { get; init; }
 
+    /// <summary>Whether the node answers no client, because the cluster was restored without its list of erasures.</summary>
+    [Id(132)]
+    public bool WaitsForErasures { get; init; }
+
     /// <summary>What an unreachable node does before it opens its ports, such as loading a snapshot file; otherwise null.</summary>
     [Id(130)]
     public string? StartStep { get; init; }

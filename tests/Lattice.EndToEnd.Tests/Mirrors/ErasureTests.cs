@@ -307,7 +307,7 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         const string Remedy = "lattice admin resume --allow-erased";
         Eventually.Holds(
             () => cluster.Run("status").Output,
-            status => status.Contains(Remedy, StringComparison.Ordinal),
+            status => status.Contains(Remedy, StringComparison.Ordinal) && status.Contains("Unavailable", StringComparison.Ordinal),
             ArchiveCommands.Deadline
         );
         Eventually.Holds(
