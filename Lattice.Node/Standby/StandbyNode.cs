@@ -8,6 +8,7 @@ using Lattice.Core.Histories;
 using Lattice.Core.Replay;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
+using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Node.Settings;
 using Lattice.Node.Tokens;
@@ -313,6 +314,19 @@ public sealed class StandbyNode : IAsyncDisposable
         return isAgreed;
     }
 
+    /// <summary>A state of an earlier moment has grains whose erasures only the list knows.</summary>
+    private void KeepWithdrawals(StandbyCut cut, ArchivedWithdrawals archived)
+    {
+        bool isInDoubt = cut.AtMs is not null && !archived.IsComplete && _status.Level is 0 or >= FeatureLevels.Withdrawals;
+        WithdrawalList? list = isInDoubt
+            ? (archived.List ?? WithdrawalList.None).WithDoubt(_node.Node, _devices.Time.GetUtcNow())
+            : archived.List;
+        if (list is not null)
+        {
+            _directory.Keep(list);
+        }
+    }
+
     /// <summary>The state stays as it is while the command may still write a seal for it.</summary>
     private async Task<Next> AwaitSealAsync(StandbyCut cut, SourceWatch source)
     {
@@ -328,11 +342,7 @@ public sealed class StandbyNode : IAsyncDisposable
             && branch.Participants.Contains(_directory.File.Self)
         )
         {
-            if ((await source.ReadWithdrawalsAsync(header.ClusterId)).List is { } withdrawals)
-            {
-                _directory.Keep(withdrawals);
-            }
-
+            KeepWithdrawals(cut, await source.ReadWithdrawalsAsync(header.ClusterId));
             _directory.Save(_directory.File with { Seal = header });
             return Next.TakeOver;
         }

@@ -233,6 +233,25 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
     }
 
     [Fact]
+    public void A_standby_that_is_promoted_to_an_earlier_moment_without_the_list_waits_for_consent()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.Set(1, "delay_minutes = 0", "delay_minutes = 60");
+        sites.East.StartAll();
+        Eventually.Holds(() => sites.East.Run("status").ExitCode, code => code == 0, ArchiveCommands.Deadline, sites.East.Logs);
+        sites.West.Succeed("put", $"shop/state/profile/{Ada}", "{}");
+        string before = ArchiveCommands.Text(DateTimeOffset.UtcNow);
+        sites.West.WaitForArchive(DateTimeOffset.UtcNow);
+        Directory.Delete(Path.Combine(sites.TargetOf("west"), "withdrawals"), recursive: true);
+
+        sites.East.Run("admin", "promote", "--yes", "--at", before);
+
+        AssertWaitsForList(sites.East);
+        sites.East.Succeed("admin", "resume", "--allow-erased");
+        sites.East.WaitUntilHealthy(ArchiveCommands.Deadline);
+    }
+
+    [Fact]
     public async Task The_files_of_an_idle_cluster_lose_the_bytes_within_the_stated_time()
     {
         using var cluster = new TestCluster(nodes: 3, shards: 2);
