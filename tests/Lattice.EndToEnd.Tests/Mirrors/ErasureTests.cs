@@ -242,10 +242,14 @@ public sealed class ErasureTests(PrivatePostgreSql server) : IClassFixture<Priva
         sites.West.Succeed("put", $"shop/state/profile/{Ada}", "{}");
         string before = ArchiveCommands.Text(DateTimeOffset.UtcNow);
         sites.West.WaitForArchive(DateTimeOffset.UtcNow);
+
+        // A running primary would write the list again.
+        sites.West[1].Kill();
         Directory.Delete(Path.Combine(sites.TargetOf("west"), "withdrawals"), recursive: true);
 
-        sites.East.Run("admin", "promote", "--yes", "--at", before);
+        ProcessResult promotion = sites.East.Run("admin", "promote", "--yes", "--at", before);
 
+        Assert.Contains("does not serve all its groups yet", promotion.Errors, StringComparison.Ordinal);
         AssertWaitsForList(sites.East);
         sites.East.Succeed("admin", "resume", "--allow-erased");
         sites.East.WaitUntilHealthy(ArchiveCommands.Deadline);
