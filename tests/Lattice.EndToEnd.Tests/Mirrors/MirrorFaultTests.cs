@@ -197,6 +197,10 @@ public sealed class MirrorFaultTests(PrivatePostgreSql server) : IClassFixture<P
         Assert.Equal((0, 0), (running.ExitCode, mirror.Verify().ExitCode));
         Assert.Equal("45", mirror.Query("select sum(value::int) from bank.records"));
 
+        mirror.Query("truncate bank.records");
+        mirror.Start();
+        Eventually.Holds(() => mirror.Query("select count(*) from bank.records"), count => count == "10", TestMirror.Timeout);
+
         static bool HasDifferences(string metrics) =>
             metrics
                 .Split('\n')
