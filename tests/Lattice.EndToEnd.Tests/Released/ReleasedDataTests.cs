@@ -149,6 +149,14 @@ public sealed class ReleasedDataTests
         ProcessResult scan = await ExportUntilAsync(cluster, succeeds: true);
         Dictionary<string, JsonElement> held = Parse(ReleasedData.Lasting(scan.Output));
         Dictionary<string, JsonElement> written = Parse(released.Records);
+
+        // The files keep the times at which their records expire.
+        foreach (string key in written.Where(record => HasExpired(record.Value)).Select(record => record.Key).ToArray())
+        {
+            written.Remove(key);
+            held.Remove(key);
+        }
+
         Assert.Equal(written.Keys.Order(StringComparer.Ordinal), held.Keys.Order(StringComparer.Ordinal));
         foreach ((string key, JsonElement record) in written)
         {
@@ -157,6 +165,11 @@ public sealed class ReleasedDataTests
             );
         }
     }
+
+    private static bool HasExpired(JsonElement record) =>
+        record.TryGetProperty("expires", out JsonElement expires)
+        && expires.ValueKind == JsonValueKind.String
+        && expires.GetDateTimeOffset() <= DateTimeOffset.UtcNow;
 
     /// <summary>Every field of the released JSON output must still exist.</summary>
     private static void AssertPrintsAllOf(TestCluster cluster, ReleasedData released)
