@@ -150,11 +150,10 @@ public sealed class ReleasedDataTests
         Dictionary<string, JsonElement> held = Parse(ReleasedData.Lasting(scan.Output));
         Dictionary<string, JsonElement> written = Parse(released.Records);
 
-        // The files keep the times at which their records expire.
+        // The files keep the times at which their records expire. Such a record has to be gone.
         foreach (string key in written.Where(record => HasExpired(record.Value)).Select(record => record.Key).ToArray())
         {
             written.Remove(key);
-            held.Remove(key);
         }
 
         Assert.Equal(written.Keys.Order(StringComparer.Ordinal), held.Keys.Order(StringComparer.Ordinal));
